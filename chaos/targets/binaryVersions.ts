@@ -2,7 +2,6 @@
 import { statSync } from 'node:fs';
 
 import { isBefore } from '../../src/advice';
-import { getOrInsert } from '../../src/basics/lists';
 import { runProgramSync, type ProgramResult } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
 import { programEnvironment, type Environment } from './programEnvironment';
@@ -22,13 +21,15 @@ export type VersionPair = Readonly<Record<'older' | 'newer', VersionedBinary>>;
 /** What each file has printed. A search starts thousands of clusters, and asks before each. */
 const outputs = new Map<string, string>();
 
-function keyOf(command: string, ...argv: readonly string[]): string {
-  return [command, statSync(command, { throwIfNoEntry: false })?.mtimeMs, ...argv].join(' ');
+function outputOf(command: string, argv: readonly string[], ask: () => string): string {
+  const key = [command, statSync(command, { throwIfNoEntry: false })?.mtimeMs, ...argv].join(' ');
+  if (!outputs.has(key)) outputs.set(key, ask());
+  return outputs.get(key)!;
 }
 
 /** Runs `--version` and returns the etcd version. @throws TargetError if none is printed. */
 export function versionOf(command: string): string {
-  return getOrInsert(outputs, keyOf(command), () => printedVersionOf(command));
+  return outputOf(command, ['--version'], () => printedVersionOf(command));
 }
 
 /** Runs a program that only prints something about itself. */
@@ -61,7 +62,7 @@ function printedVersionOf(command: string): string {
 
 /** Returns all that a program prints for `--help`. */
 export function helpOf(command: string, argvPrefix: readonly string[]): string {
-  return getOrInsert(outputs, keyOf(command, ...argvPrefix, '--help'), () => {
+  return outputOf(command, [...argvPrefix, '--help'], () => {
     const { stdout, stderr } = query(command, [...argvPrefix, '--help']);
     return stdout + stderr;
   });

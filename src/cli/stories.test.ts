@@ -47,3 +47,7 @@ it('a stall while a timeout is examined is no finding, even if a deadline follow
   expect(runs.get('alarm for a stall')).toBeUndefined();
   expect(runs.get('runs')!.length).toBeGreaterThan(2);
 });
+
+it('an accepted race that never recurred hides no other race that can recur', async () => {
+  expect((await runsIn([409_988], true)).get('false pass')).toBeUndefined();
+});

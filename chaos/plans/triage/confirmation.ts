@@ -30,6 +30,7 @@ export interface Proof {
 
 export const proofs = {
   once: { reruns: ['again'], triesMax: 5 },
+  oncePatiently: { reruns: ['again'], triesMax: 20 },
   twice: { reruns: ['again', 'again'], triesMax: 5 },
   /** A search meets many timeouts, so only those that recur may hold back all other work. */
   outageOfPlan: { reruns: ['again', 'alone'], triesMax: 5 },
@@ -45,8 +46,8 @@ export function needsRepeat({ needsRepeat: isDoubtful, isTimeout }: Failure): bo
   return isDoubtful === true || isTimeout === true;
 }
 
-export function proofFor(failure: Failure): Proof {
-  if (!needsRepeat(failure)) return proofs.once;
+export function proofFor(failure: Failure, isPatient = false): Proof {
+  if (!needsRepeat(failure)) return isPatient ? proofs.oncePatiently : proofs.once;
   const isOutage = failure.isTimeout === true || failure.kind.category === 'outage';
   return isOutage ? proofs.outageOfPlan : proofs.twice;
 }

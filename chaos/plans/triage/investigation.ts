@@ -93,10 +93,12 @@ export class Investigation {
     [this.replays, this.isShrunk, this.passed, this.tried] = [noRuns, false, [], []];
   }
 
-  async confirm(): Promise<Confirmation['outcome']> {
+  /** If a failure `mayBeExcused` for not recurring, it gets far more runs to recur. */
+  async confirm(mayBeExcused = false): Promise<Confirmation['outcome']> {
     const { found, options } = this;
     const { runs, logDirectory } = options;
-    const { outcome, replays } = await confirm(proofFor(found.failure), async (rerun) => {
+    const proof = proofFor(found.failure, mayBeExcused);
+    const { outcome, replays } = await confirm(proof, async (rerun) => {
       const run = await (rerun === 'alone'
         ? runs.alone(found, { logDirectory })
         : runs.again(found, found.plan, { logDirectory }));

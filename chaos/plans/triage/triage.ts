@@ -204,12 +204,14 @@ export class Triage {
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
     if (work.outcome === 'confirmed' && this.isAcceptedCrash(work.result))
       return register.add({ ...work.result, knownBy: 'name' }, source);
-    await work.confirm();
+    // Nothing but its symptom is known of a defect whose plan has never failed again.
+    const race = this.stored.find(
+      ({ shows }) => shows.runs > 0 && shows.failures === 0 && isSought(shows, failure),
+    );
+    await work.confirm(race !== undefined);
     if (work.outcome !== 'confirmed') return this.settle(work, source);
     const recurs = work.replays.failures > 0;
-    // Nothing but its symptom is known of a defect whose plan has never failed again.
-    const race = this.stored.find(({ shows }) => shows.failures === 0 && isSought(shows, failure));
-    if (!recurs && race !== undefined && race.shows.runs > 0) return repeat(race);
+    if (!recurs && race !== undefined) return repeat(race);
     if (this.mayBeLeftover(work)) return this.settle(work, source);
     if (other) work.builds ??= await runOnBoth(work.found, { own, other }, asked);
     // An old panic is a regression only if a new way to reach it is proven.
