@@ -141,7 +141,7 @@ export interface Weather {
   readonly stall: { readonly from: number; readonly length: number } | undefined;
 }
 
-const RUNS_MAX = 50_000;
+const RUNS_MAX = 200_000;
 
 export class FakeStore {
   readonly stop = new AbortController();
