@@ -27,6 +27,8 @@ export interface RunScenariosOptions extends RunTestOptions {
   readonly seconds?: number;
   /** The time from now until the run must have ended. Timed tests get what the others leave. */
   readonly deadlineSeconds?: number | undefined;
+  /** Whether they are the steps of `verify --quick`, which all start at once. Default false. */
+  readonly isQuick?: boolean;
   readonly onScenario?: (scenario: Scenario, results: readonly ChaosResult[]) => void;
 }
 
@@ -94,10 +96,21 @@ export function queueScenarios(
       options.onScenario?.(scenario, results.get(scenario)!);
     };
     const { name, weight } = scenario;
-    const part = { part: name, isFirstSlice: true };
-    if (!isTimed(scenario)) return { name, kind: 'fixed', ...part, seconds: fixedSeconds, run };
+    // A part of a fixed scenario proves nothing, so no other one is stopped to make room for it.
+    const isFirstSlice = options.isQuick === true;
+    if (!isTimed(scenario))
+      return { name, kind: 'fixed', part: name, isFirstSlice, seconds: fixedSeconds, run };
     const seconds = timedSeconds + usualSeconds;
-    return { name, kind: 'generated', ...part, seconds, isElastic: true, weight, run };
+    return {
+      name,
+      kind: 'generated',
+      part: name,
+      isFirstSlice: true,
+      seconds,
+      isElastic: true,
+      weight,
+      run,
+    };
   };
   scheduler.add(...scenarios.map(jobOf));
   const notRun = ({ name, promise }: Scenario): ChaosResult => {

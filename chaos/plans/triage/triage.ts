@@ -186,7 +186,7 @@ export class Triage {
 
   private async decide(work: Investigation, source: Source, key: string): Promise<void> {
     const { register } = this;
-    const { ground: own, otherBuild: other } = this.options;
+    const { ground: own, otherBuild: other, earlier } = this.options;
     const { failure, plan } = work.found;
     const repeat = (stored: StoredDefect): void => {
       this.repeats.set(key, stored);
@@ -208,7 +208,9 @@ export class Triage {
     const race = this.stored.find(
       ({ shows }) => shows.runs > 0 && shows.failures === 0 && isSought(shows, failure),
     );
-    await work.confirm(race !== undefined);
+    // The plan of such an exit is not stored, so known.yaml may have only its name.
+    const mayBeNamed = failure.crash && !failure.crash.isPanic && earlier?.accepted?.length;
+    await work.confirm(Boolean(race ?? mayBeNamed));
     if (work.outcome !== 'confirmed') return this.settle(work, source);
     const recurs = work.replays.failures > 0;
     if (!recurs && race !== undefined) return repeat(race);
