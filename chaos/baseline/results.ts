@@ -54,7 +54,7 @@ export const notComparedResult: CheckResult = inconclusive(
   'the builds were not compared, because the first start of the target failed',
 );
 
-/** Of several trials with one signature, the first in this order stands for all. */
+/** If several trials share a signature, the report keeps the first outcome in this order. */
 const outcomes: readonly Trial['outcome'][] = [
   'regression',
   'untried',

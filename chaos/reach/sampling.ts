@@ -2,6 +2,7 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { getOrInsert } from '../../models/lookups';
 import type { Cluster, RunningCluster } from '../target';
 import { afterStart, withOverrides } from '../targets/clusterStart';
 import { changedBlocks, type Diff } from './diff';
@@ -54,8 +55,7 @@ export function withCoverage(
   collection: Collection,
   onReached?: (blocks: readonly string[]) => void,
 ): Cluster {
-  const collector = collectors.get(collection.folder) ?? new Collector(collection);
-  collectors.set(collection.folder, collector);
+  const collector = getOrInsert(collectors, collection.folder, () => new Collector(collection));
   return {
     ...afterStart(cluster, (running) => Promise.resolve(sampled(running, collector, onReached))),
     ...(cluster.flagChoices && { flagChoices: cluster.flagChoices.bind(cluster) }),

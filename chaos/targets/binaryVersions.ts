@@ -1,6 +1,7 @@
 /** Reads the versions of etcd binaries and checks that they are at most one minor version apart. */
 import { statSync } from 'node:fs';
 
+import { getOrInsert } from '../../models/lookups';
 import { isBefore } from '../../src/advice';
 import { runProgramSync, type ProgramResult } from '../../src/runtime/runProgram';
 import { TargetError } from '../target';
@@ -23,8 +24,7 @@ const outputs = new Map<string, string>();
 
 function outputOf(command: string, argv: readonly string[], ask: () => string): string {
   const key = [command, statSync(command, { throwIfNoEntry: false })?.mtimeMs, ...argv].join(' ');
-  if (!outputs.has(key)) outputs.set(key, ask());
-  return outputs.get(key)!;
+  return getOrInsert(outputs, key, ask);
 }
 
 /** Runs `--version` and returns the etcd version. @throws TargetError if none is printed. */

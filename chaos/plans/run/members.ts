@@ -135,7 +135,7 @@ export class Members {
 
   private async stop(members: readonly number[]): Promise<void> {
     const { cluster, names } = this.scene;
-    // Only this wait decides, so the cluster must not kill the members before it has ended.
+    // The cluster gets a longer limit, so that its SIGKILL cannot pass for a graceful exit.
     const stopping = this.forEach(members, (name) => cluster.stop(name, 2 * STOP_MS));
     let hasExited = false;
     void Promise.allSettled([stopping]).then(() => (hasExited = true));

@@ -31,7 +31,7 @@ export async function failsOn(build: Runner, found: Counterexample): Promise<Rec
   return hasFailed(await beside(() => replayOnce(build, plan, sought)));
 }
 
-/** The first failure with a symptom must show twice there, since one may be a rare one. */
+/** The other build must show a new symptom twice, since a single failure there may be rare. */
 export async function ask(other: Runner, found: Counterexample, isFirst: boolean): Promise<Tally> {
   const tally = withRun(noRuns, await failsOn(other, found));
   return isFirst && tally.failures > 0 ? withRun(tally, await failsOn(other, found)) : tally;

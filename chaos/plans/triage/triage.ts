@@ -208,7 +208,7 @@ export class Triage {
     const race = this.stored.find(
       ({ shows }) => shows.runs > 0 && shows.failures === 0 && isSought(shows, failure),
     );
-    // The plan of such an exit is not stored, so known.yaml may have only its name.
+    // An exit without a panic may have no stored plan, and be accepted by its name alone.
     const mayBeNamed = failure.crash && !failure.crash.isPanic && earlier?.accepted?.length;
     await work.confirm(Boolean(race ?? mayBeNamed));
     if (work.outcome !== 'confirmed') return this.settle(work, source);
