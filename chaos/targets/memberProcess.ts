@@ -21,7 +21,13 @@ import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';
 import { superviseLog, unmaskedTail } from './logFiles';
 import { chainFrom, familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
-import { forgetChild, MARKER_VARIABLE, rememberChild } from './processRegistry';
+import {
+  forgetChild,
+  MARKER_VARIABLE,
+  forgetStart,
+  rememberStart,
+  rememberChild,
+} from './processRegistry';
 import type { FileContents } from './memberSetup';
 import { MemberUnit, quickPoll, STOP_LIMIT_MS } from './memberUnit';
 import { canSeeProcesses, processEntry, type ProcessEntry } from './processTable';
@@ -124,6 +130,7 @@ export class MemberProcess extends MemberUnit {
       });
       const startDirectly = (): Launched => {
         const stdio: StdioOptions = gate ? ['ignore', log, log, 'pipe'] : ['ignore', log, log];
+        rememberStart(marker);
         const own = spawn(command, argv, { stdio, detached: true, cwd, env });
         gate?.attach(own.stdio[3] as Duplex);
         return own;
@@ -142,6 +149,7 @@ export class MemberProcess extends MemberUnit {
       // If the process exited before the listener was added, 'exit' is never emitted.
       if ((child.exitCode ?? child.signalCode) !== null) this.onExit(child);
     } finally {
+      forgetStart(marker);
       closeSync(log);
     }
   }

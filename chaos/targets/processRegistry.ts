@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { runProgramSync } from '../../src/runtime/runProgram';
 import { startReaper } from './reaper';
 import { familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
-import { canSeeProcesses, commandLine, hasVariable } from './processTable';
+import { allProcesses, canSeeProcesses, commandLine, hasVariable } from './processTable';
 import { tryListDirectory, tryReadFile } from './systemFiles';
 
 interface Child {
@@ -31,6 +31,8 @@ interface Resources {
   readonly groups: readonly string[];
   /** Temporary directories to remove. */
   readonly directories: readonly string[];
+  /** The markers of the children that are being started, whose pids are not known yet. */
+  readonly starting?: readonly string[];
 }
 
 interface SweepResult {
@@ -43,6 +45,7 @@ const children = new Map<number, Child>();
 const mounts = new Set<string>();
 const groups = new Set<string>();
 const directories = new Set<string>();
+const starting = new Set<string>();
 /** Name of our registry file. It is unique, as test runners load this module more than once. */
 const OWN_FILE = `${process.pid}-${randomUUID()}.json`;
 let hasReaper = false;
@@ -88,6 +91,7 @@ function ownResources(): Resources {
     mounts: [...mounts],
     groups: [...groups],
     directories: [...directories],
+    starting: [...starting],
   };
 }
 
@@ -132,7 +136,12 @@ function removeAll(resources: Resources): SweepResult {
   for (const mount of resources.mounts) {
     if (isMounted(mount)) tryRun('fsfreeze', ['--unfreeze', mount]);
   }
-  const killed = resources.children.filter(killChild).map(({ pid }) => pid);
+  const unnamed = (resources.starting ?? []).flatMap((marker) =>
+    allProcesses()
+      .filter(({ pid }) => hasVariable(pid, `${MARKER_VARIABLE}=${marker}`))
+      .map(({ pid }) => ({ pid, marker })),
+  );
+  const killed = [...resources.children, ...unnamed].filter(killChild).map(({ pid }) => pid);
   const stillMounted = resources.mounts.toReversed().filter((mount) => {
     // Fall back to a lazy unmount, which completes once the last user has exited.
     return isMounted(mount) && !tryRun('umount', [mount]) && !tryRun('umount', ['-l', mount]);
@@ -194,6 +203,8 @@ function pathRegistry(paths: Set<string>) {
   return [remember, forget] as const;
 }
 
+/** A fork takes long enough for the runner to be killed before it learns the pid. */
+export const [rememberStart, forgetStart] = pathRegistry(starting);
 export const [rememberMount, forgetMount] = pathRegistry(mounts);
 export const [rememberGroup, forgetGroup] = pathRegistry(groups);
 /** Registers temporary directories that must be removed when the runner exits. */
