@@ -30,6 +30,7 @@ function describeCounts({ target, baseline, outcome, reason }: Trial): string {
   // The plan of a finding needs no further run on the build that showed it.
   if (outcome === 'both' && (target.runs === 0 || baseline.runs === 0))
     return 'seen on both builds';
+  if (target.runs + baseline.runs === 0 && reason !== undefined) return reason;
   const [now, old] = [target, baseline].map(describeTally);
   const counts = `failed in ${now}, and in ${old} of the baseline`;
   return reason === undefined ? counts : `${counts}; ${reason}`;

@@ -57,7 +57,7 @@ export interface BaselineOptions extends BuildOptions {
 }
 
 /** The part of the remaining time that each stage gets under a deadline. */
-const timeShares = { target: 0.9, withLongTests: 0.5, baseline: 0.7, trials: 0.98 };
+const timeShares = { target: 0.9, withLongTests: 0.5, responses: 0.8, baseline: 0.7, trials: 0.98 };
 /** In less time, a search of the baseline would prove no fix. */
 const BASELINE_SECONDS_MIN = 45;
 
@@ -215,6 +215,7 @@ class Comparison {
   private compareResponses(): Promise<ComparedResponses> {
     const { builds, signal, onProgress } = this;
     const { planFile, seed, planCount, directory, progress } = this.options;
+    const lastStartMs = performance.now() + (this.secondsFor('responses') ?? Infinity) * 1_000;
     return compareResponses({
       builds,
       plans:
@@ -222,6 +223,7 @@ class Comparison {
       directory: join(directory, 'responses'),
       signal,
       onProgress,
+      hasTime: () => performance.now() < lastStartMs,
       onChange: (field) => progress.line(`CHANGED: ${field}`),
     });
   }

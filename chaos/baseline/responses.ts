@@ -13,6 +13,7 @@ import { beside } from '../quiet';
 import { allSettled, type Build, type Pair, type Side } from './build';
 import { differencesOf, type Difference } from './differences';
 import { record, type Recording } from './recording';
+import { planCounts } from './sequentialPlans';
 
 export interface ResponseOptions {
   readonly builds: Pair<Build>;
@@ -20,6 +21,8 @@ export interface ResponseOptions {
   /** Where the shrunk plans are stored. Default: nowhere. */
   readonly directory?: string;
   readonly signal: AbortSignal;
+  /** Whether a further plan may start, beyond those of a short run. Default: each may. */
+  readonly hasTime?: () => boolean;
   readonly onProgress: (text: string) => void;
   /** Gets the name of each field as soon as its change is confirmed. */
   readonly onChange?: (signature: string) => void;
@@ -100,16 +103,18 @@ class Comparison {
   }
 
   async run(): Promise<ComparedResponses> {
-    const { plans, signal } = this.options;
-    const queue = [...plans];
+    const { plans, signal, hasTime = () => true } = this.options;
+    let planCount = 0;
     const lane = async (): Promise<void> => {
-      for (let plan = queue.shift(); plan !== undefined; plan = queue.shift())
+      while (planCount < plans.length && (planCount < planCounts.short || hasTime())) {
+        const plan = plans[planCount++]!;
         for (const difference of await this.scan(plan)) await this.examine(plan, difference);
+      }
     };
     await allSettled(Array.from({ length: usableCores() }, lane), signal);
     return {
       changes: this.changes(),
-      planCount: plans.length,
+      planCount,
       counts: this.counts,
       doubt: signal.aborted ? 'the run ended first' : this.doubt,
     };

@@ -15,7 +15,7 @@ import { parsePlan } from '../plans/format/planFile';
 import type { Ground } from '../plans/run/ground';
 import { chanceLimits, compareBuilds, noRuns, withRun } from '../plans/triage/rates';
 import { hasFailed, replayOnce, type Replayed } from '../plans/triage/replay';
-import { beside } from '../quiet';
+import { rowsOf } from '../validate/rows';
 import { pause, settleAll } from '../wait';
 import { allSettled, otherSide, Turns, type Build, type Pair, type Side } from './build';
 
@@ -51,13 +51,13 @@ interface Suspect {
 const planRuns = { usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
 const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
 /** A listed defect is a race of both builds if at most one in this many runs fails. */
-const rareOneIn = { early: 5, atEnd: 2 };
+const rareOneIn = { early: 5, atEnd: 3 };
 const sides = ['baseline', 'target'] as const;
 
 type RunLimits = typeof checkRuns;
 
 /** How many reruns of these short tests each build gets at once. All others run one at a time. */
-const rerunsAtOnce: Readonly<Record<string, number>> = { api: 3, situations: 1 };
+const rerunsAtOnce: Readonly<Record<string, number>> = { api: 5, slowRows: 5, situations: 1 };
 
 export class Trials {
   private readonly suspects = new Map<string, Suspect>();
@@ -149,7 +149,7 @@ export class Trials {
       signal.throwIfAborted();
       const fitted = fittedOrReason(plan, withRejectedFeatures(builds[side].scope));
       if (typeof fitted === 'string') return { doubt: fitted };
-      return beside(() => replayOnce(this.grounds[side], fitted, shows));
+      return replayOnce(this.grounds[side], fitted, shows);
     };
     const run = async (side: Side): Promise<void> => {
       const result = await this.turns.take(() => replay(side));
@@ -171,7 +171,7 @@ export class Trials {
     const { finder, failure } = suspect;
     const tallies = { target: noRuns, baseline: noRuns, [finder]: withRun(noRuns, true) };
     Object.assign(suspect, { tallies, doubts: 0, reason: undefined });
-    const name = Object.keys(rerunsAtOnce).find((place) => place === placeOf(failure));
+    const name = laneOf(failure);
     const lane = this.lanes.get(name) ?? [];
     this.lanes.set(name, lane);
     if (lane.push(suspect) > 1) return;
@@ -199,6 +199,13 @@ export class Trials {
     for (const one of signal.aborted ? [] : suspects)
       addRun(one, side, verdictIn(found, one, side), 'its check gave no verdict');
   }
+}
+
+/** A row that waits for seconds must not delay the verdict on the others. */
+function laneOf(failure: PropertyResult): string | undefined {
+  const rows = [...rowsOf('etcd'), ...rowsOf('kubernetes')];
+  if (rows.some(({ title, isSlow }) => isSlow && title === failure.finding!.row)) return 'slowRows';
+  return Object.keys(rerunsAtOnce).find((place) => place === placeOf(failure));
 }
 
 /** Whether a failure needs a trial of its own. A crash does, even if another failure led to it. */

@@ -5,7 +5,13 @@ import { skipped, type CheckResult, type RunReport } from '../../reports';
 import type { Job, Slot } from '../schedule/job';
 import type { Scheduler } from '../schedule/scheduler';
 import { runTest, stoppedResult } from '../stage';
-import { EXPLORE, exploreTest, finishSecondsOf } from '../searches/explore/explore';
+import {
+  CASES_DEFAULT,
+  EXPLORE,
+  exploreTest,
+  finishSecondsOf,
+  SHORT_CASES,
+} from '../searches/explore/explore';
 import { casesCheck } from '../plans/search/results';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import type { ApiJob } from './apiJob';
@@ -51,10 +57,13 @@ export class ExploreJob {
     const { amounts, progress, seed, profile = 'etcd', memberCount, onTarget } = this.options;
     const { deadlineSeconds = 0, earlier } = this.options;
     const target = withoutUsers(this.options.target);
+    // A comparison searches until its deadline, and must then have decided its last failures.
+    const isTimed = deadlineSeconds > 0 && earlier?.otherBuild && amounts.cases === CASES_DEFAULT;
     const test = exploreTest({
-      cases: amounts.cases,
+      cases: isTimed ? SHORT_CASES : amounts.cases,
       flaws: flawsIn(this.api.outcomes),
-      hasTime: () => secondsLeft() > finishSecondsOf(deadlineSeconds),
+      hasTime: () =>
+        (isTimed ? this.scheduler.secondsLeft : secondsLeft()) > finishSecondsOf(deadlineSeconds),
     });
     const run = await runTest(test, {
       makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),

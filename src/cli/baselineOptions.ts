@@ -15,7 +15,7 @@ import { targetFromOptions, type TargetOptions } from './verify/targetOptions';
 
 export const baselineFlags = {
   '--baseline <target>':
-    'another build, named like --target; only regressions against it fail the run',
+    'another build, named like --target or accepted:DIR; only regressions fail the run',
   '--fail-on-change': 'with --baseline: fail if any response differs',
 } satisfies Flags;
 

@@ -1,7 +1,6 @@
 /** Prepares a search: finds out what its plans may use, and where they run. */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isSevere } from '../../../models/check';
 import { stopReasonOf, type Stage, type TestContext } from '../../stage';
 import type { EarlierDefects } from '../../stage/test';
 import { makeTarget, type TargetOptions } from '../../targets/makeTarget';
@@ -53,7 +52,7 @@ export function otherBuildOf(
       if (typeof fitted !== 'string') return ground.run(fitted, settings);
       return unrunCase(fitted);
     },
-    needsPlan: (failure) => isAccepted && isSevere(failure),
+    isAccepted,
     onDifference: (title) =>
       stage.options.onNotice?.(`${side === 'baseline' ? 'REGRESSION' : 'FIXED'}: ${title}`),
   };

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { findingKinds } from '../../../models';
 import { op } from '../../../src/history';
 import type { Step } from '../format/plan';
 import { findingOfDefect } from '../search/results';
@@ -12,6 +13,7 @@ import { stubGround, type StubDefect } from '../search/testing';
 const directory = mkdtempSync(join(tmpdir(), 'crucible-builds-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
+const loss = { kind: findingKinds.lost };
 const put = op.put('a', '1');
 const compact: Step = { f: 'compact', value: { revision: -1 } };
 const status: Step = { f: 'status' };
@@ -25,17 +27,17 @@ async function compare(
   target: StubDefect,
   baseline: StubDefect,
   cases: readonly Step[][],
-  needsPlan = false,
+  isAccepted = false,
 ) {
   const runs = { target: 0, baseline: 0, controls: 0 };
   const runsAtNotice: number[] = [];
-  const old = stubGround(baseline, {}, undefined, () => runs.baseline++);
+  const old = stubGround(baseline, loss, undefined, () => runs.baseline++);
   const search = new Search({
     findingOf: findingOfDefect,
-    ground: stubGround(target, {}, undefined, () => runs.target++),
+    ground: stubGround(target, loss, undefined, () => runs.target++),
     otherBuild: {
       run: (plan, options) => old.run(plan, options),
-      needsPlan: () => needsPlan,
+      isAccepted,
       onDifference: () => runsAtNotice.push(runs.target),
     },
     measure: () => Promise.resolve((runs.controls++, {})),
@@ -59,7 +61,7 @@ it('a failure that the baseline has too costs two runs there, and no shrinking',
 
 it('a regression is announced before it is shrunk', async () => {
   const { found, runsAtNotice } = await compare(failsAt('compact'), failsAt(), [[put, compact]]);
-  expect([found, runsAtNotice]).toEqual([['only compact'], [8]]);
+  expect([found, runsAtNotice]).toEqual([['only compact'], [7]]);
 });
 
 it.each([

@@ -1,18 +1,20 @@
 /**
  * Asks the other build of a comparison about a failure, before any time goes to shrinking it. Both
- * builds get the same plan and the same question, so that neither is favoured.
+ * builds get the same plan and the same question, so that neither is favoured. These runs are what
+ * the user waits for, so the confirmation of a timeout does not hold them back.
  */
-import type { BuildRuns, Finding, Tally } from '../../../models/check';
-import { beside } from '../../quiet';
+import type { BuildRuns } from '../../../models/check';
+import { isSevere } from '../../../models/check';
 import { settleAll } from '../../wait';
+import type { Failure } from '../run/failure';
 import type { Recurrence } from './confirmation';
 import type { Counterexample } from './defects';
-import { chanceLimits, compareBuilds, noRuns, withRun } from './rates';
+import { alwaysFails, chanceLimits, compareBuilds, noRuns, withRun } from './rates';
 import { hasFailed, replayOnce, type Runner } from './replay';
 
 export interface OtherBuild extends Runner {
-  /** Whether a failure needs a shrunk plan and a trigger even if both builds have it. */
-  readonly needsPlan: (failure: Pick<Finding, 'category' | 'crash'>) => boolean;
+  /** Whether it is the accepted build of a nightly job. */
+  readonly isAccepted: boolean;
   /** Gets the title of a failure as soon as it is proven that only this build has it. */
   readonly onDifference: (title: string) => void;
 }
@@ -21,37 +23,35 @@ const PAIRS_AT_ONCE = 3;
 /** A race that needs more runs than this is tried again after it was shrunk, which is cheaper. */
 const RUNS_MAX = 12;
 
-const once = withRun(noRuns, true);
+/** Whether a failure needs a shrunk plan and a trigger even if both builds have it. */
+export function needsPlan({ isAccepted }: OtherBuild, failure: Failure): boolean {
+  return isAccepted && isSevere({ ...failure, ...failure.kind });
+}
 
 /** The same symptom at another step may be an old defect, which must not excuse a new one. */
 export async function failsOn(build: Runner, found: Counterexample): Promise<Recurrence> {
   const { plan, failure, phase } = found;
   const step = plan.steps.find((one) => one === failure.step);
   const sought = { symptom: failure.symptom, phase, step };
-  return hasFailed(await beside(() => replayOnce(build, plan, sought)));
+  return hasFailed(await replayOnce(build, plan, sought));
 }
 
-/** The other build must show a new symptom twice, since a single failure there may be rare. */
-export async function ask(other: Runner, found: Counterexample, isFirst: boolean): Promise<Tally> {
-  const tally = withRun(noRuns, await failsOn(other, found));
-  return isFirst && tally.failures > 0 ? withRun(tally, await failsOn(other, found)) : tally;
-}
-
-export function seenOnBoth(other: Tally): BuildRuns {
-  return { outcome: 'both', own: once, other };
-}
-
-/** Goes on from the runs that were `asked` for. Returns undefined if a few more do not decide. */
-export async function runOnBoth(
+/** Returns which builds have a failure; undefined if a few runs do not decide that. */
+export async function ask(
   found: Counterexample,
   builds: { readonly own: Runner; readonly other: Runner },
-  asked: Tally,
+  isNewSymptom: boolean,
 ): Promise<BuildRuns | undefined> {
-  const tallies = { own: noRuns, other: asked };
+  const tallies = { own: noRuns, other: noRuns };
   const run = async (side: keyof typeof builds): Promise<void> => {
     const recurrence = await failsOn(builds[side], found);
     tallies[side] = withRun(tallies[side], recurrence);
   };
+  await run('other');
+  // The other build must show a new symptom twice, since a single failure there may be rare.
+  if (isNewSymptom && tallies.other.failures > 0) await run('other');
+  if (alwaysFails(tallies.other))
+    return { ...tallies, outcome: 'both', own: withRun(noRuns, true) };
   for (let count = 0; count < RUNS_MAX; count += PAIRS_AT_ONCE) {
     await settleAll(Array.from({ length: PAIRS_AT_ONCE }, () => [run('other'), run('own')]).flat());
     const outcome = compareBuilds(tallies.own, tallies.other, chanceLimits.regression, 2);

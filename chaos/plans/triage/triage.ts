@@ -19,7 +19,7 @@ import { compare, couldExplain, formIn, type Comparison } from './comparison';
 import { needsRepeat } from './confirmation';
 import { unfinished, type Counterexample } from './defects';
 import { Investigation, type Budget, type Result } from './investigation';
-import { ask, failsOn, runOnBoth, seenOnBoth, type OtherBuild } from './otherBuild';
+import { ask, failsOn, needsPlan, type OtherBuild } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
 import { Register, titleOf, type RegisterOptions, type Source } from './register';
 import { isSought, observe } from './replay';
@@ -197,13 +197,14 @@ export class Triage {
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
     const old = register.sharedLike(failure);
-    const asked = other ? await ask(other, work.found, old === undefined) : noRuns;
-    if (alwaysFails(asked)) work.builds = seenOnBoth(asked);
+    if (other) work.weigh(await ask(work.found, { own, other }, old === undefined));
     if (this.isExcusedByBuild(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
     if (work.outcome === 'confirmed' && this.isAcceptedCrash(work.result))
       return register.add({ ...work.result, knownBy: 'name' }, source);
+    if (work.builds?.outcome === 'only' && comparison.outcome === 'new')
+      other!.onDifference(titleOf(failure));
     // Nothing but its symptom is known of a defect whose plan has never failed again.
     const race = this.stored.find(
       ({ shows }) => shows.runs > 0 && shows.failures === 0 && isSought(shows, failure),
@@ -215,12 +216,9 @@ export class Triage {
     const recurs = work.replays.failures > 0;
     if (!recurs && race !== undefined) return repeat(race);
     if (this.mayBeLeftover(work)) return this.settle(work, source);
-    if (other) work.builds ??= await runOnBoth(work.found, { own, other }, asked);
     // An old panic is a regression only if a new way to reach it is proven.
     if (failure.crash?.isPanic) work.builds ??= old?.builds;
     if (this.isExcusedByBuild(work, source)) return;
-    if (work.builds?.outcome === 'only' && comparison.outcome === 'new')
-      other!.onDifference(titleOf(failure));
     work.spend(this.options.budgetOf(failure));
     const mayShrink = recurs && plan.isUnfinished === true;
     if (mayShrink) await this.shrink(work);
@@ -245,10 +243,14 @@ export class Triage {
   /** Records a failure that both builds have, unless it needs more work in spite of that. */
   private isExcusedByBuild({ builds, found, result }: Investigation, source: Source): boolean {
     if (builds?.outcome !== 'both') return false;
-    if (this.options.otherBuild!.needsPlan({ ...found.failure, ...found.failure.kind }))
-      return this.register.countsAgain(found);
+    if (needsPlan(this.options.otherBuild!, found.failure)) return this.register.countsAgain(found);
     this.register.addShared(result, source);
     return true;
+  }
+
+  /** What the accepted build lacks is none of the defects that were accepted with it. */
+  private isNewInBuild(builds: Result['builds']): boolean {
+    return builds?.outcome === 'only' && this.options.otherBuild!.isAccepted;
   }
 
   /** On a shared cluster without a ledger, an earlier plan may have caused a wrong response. */
@@ -283,11 +285,11 @@ export class Triage {
     if (cause !== undefined) return this.absorb(cause, found, source);
     if (failure.crash?.isPanic) work.builds ??= this.register.sharedLike(failure)?.builds;
     if (this.isExcusedByBuild(work, source)) return;
-    const unmeasured = this.unmeasuredFor(found, source);
+    const unmeasured = this.unmeasuredFor(work, source);
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
     if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
-    else if (rivals.length + unmeasured.length > 0)
+    else if (rivals.length + unmeasured.length > 0 && !this.isNewInBuild(work.builds))
       pend(`could not be compared with the known defects, ${CUT_SHORT}`);
     else {
       // One run of a plan that is not shrunk says too little about what its failure needs.
@@ -304,7 +306,7 @@ export class Triage {
   ): Promise<Comparison> {
     for (;;) {
       // Another examination may measure it meanwhile, too late for this comparison.
-      const [unmeasured] = this.unmeasuredFor(work.found, source);
+      const [unmeasured] = this.unmeasuredFor(work, source);
       const comparison = await this.compare(work, source, isFinal);
       if (comparison.outcome !== 'new' || unmeasured === undefined) return comparison;
       await this.resume(unmeasured, true);
@@ -338,9 +340,9 @@ export class Triage {
   }
 
   /** Returns the stored defects that need a trigger for this failure, the likeliest first. */
-  private unmeasuredFor(found: Counterexample, { given }: Source): readonly StoredDefect[] {
+  private unmeasuredFor({ found, builds }: Investigation, { given }: Source): StoredDefect[] {
     // A run of one plan does no work on others, so an unfinished one excuses only itself.
-    if (given !== undefined) return [];
+    if (given !== undefined || this.isNewInBuild(builds)) return [];
     const likenessOf = ({ shows }: StoredDefect): number => Number(isAlike(shows, found.failure));
     return this.stored
       .filter((stored) => stored.needsTriggerFor(found))
