@@ -1,11 +1,22 @@
 /** Draws the plans whose responses are compared between two builds. */
 import fc from 'fast-check';
+import { ROOT_ROLE } from '../../models/etcd/permissions';
 import { rangeOfAllKeys } from '../../models/oracle/requests';
 import { MIB } from '../../src/basics/sizes';
+import { op } from '../../src/history';
 import { Random } from '../random';
+import { closingSteps } from '../plans/draw/closing';
 import { plansOf } from '../plans/draw/drawPlan';
 import type { FeatureName } from '../plans/draw/features';
-import { implicitLeases, isRequest, SHORT_LEASE, type Plan, type Step } from '../plans/format/plan';
+import {
+  implicitLeases,
+  isRequest,
+  NOBODY,
+  passwords,
+  SHORT_LEASE,
+  type Plan,
+  type Step,
+} from '../plans/format/plan';
 import { objectList } from '../plans/draw/requests';
 import { featuresOfStep, leasesIn } from '../plans/format/traits';
 import { blockingRpcs } from '../plans/calls/rpcs';
@@ -45,19 +56,19 @@ export function sequentialPlans(
     features: new Map([[size, sequentialFeatures.filter(isShared)]]),
   };
   const random = new Random(`${seed}/responses`);
-  return Array.from({ length: count }, () => {
+  return Array.from({ length: count }, (_, i) => {
     const { cluster, steps } = fc.sample(plansOf(scope), {
       seed: random.integer(2 ** 31),
       numRuns: 1,
     })[0]!;
-    return {
-      cluster,
-      steps: [
-        ...steps.filter((step) => !isLeftOut(step)),
-        { f: 'recover' },
-        ...(scope.isKubernetes ? [objectList] : lastReads(steps)),
-      ],
-    };
+    const { isKubernetes } = scope;
+    const reads = isKubernetes ? [objectList] : lastReads(steps);
+    const kept: readonly Step[] = [...steps.filter((step) => !isLeftOut(step)), { f: 'recover' }];
+    const closing = closingSteps({ cluster, steps }, scope.features.get(size)!, {
+      isKubernetes,
+      restarts: true,
+    });
+    return { cluster, steps: [...kept, ...reads, ...(i % 2 === 0 ? [...closing, ...reads] : [])] };
   });
 }
 
@@ -72,7 +83,8 @@ function isLeftOut(step: Step): boolean {
 function lastReads(steps: readonly Step[]): readonly Step[] {
   const used = steps.flatMap(featuresOfStep);
   const leases = steps.filter(isRequest).flatMap(leasesIn);
-  const names = used.includes('users') ? ['u1', 'u2'] : [];
+  const names =
+    used.includes('users') || used.includes('auth') ? [ROOT_ROLE, 'u1', 'u2', NOBODY] : [];
   return [
     rangeOfAllKeys,
     { ...rangeOfAllKeys, value: { ...rangeOfAllKeys.value, revision: -3 } },
@@ -83,6 +95,11 @@ function lastReads(steps: readonly Step[]): readonly Step[] {
       (['userGet', 'roleGet'] as const).map((f) => ({ f, value: { name } })),
     ),
     { f: 'leaseLeases', value: {} },
-    ...(['alarmList', 'hashKv', 'status'] as const).map((f) => ({ f })),
+    ...(used.includes('auth') ? names : []).flatMap((name): readonly Step[] => [
+      { f: 'login', value: { name, password: passwords[0] } },
+      { ...op.range('a'), user: name },
+    ]),
+    { f: 'call', rpc: 'authStatus', request: {} },
+    ...(['userList', 'roleList', 'alarmList', 'hashKv', 'status'] as const).map((f) => ({ f })),
   ];
 }

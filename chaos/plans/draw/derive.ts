@@ -8,7 +8,7 @@ import { workOf } from '../format/limits';
 import { isRequest, LONG_TTL_SECONDS, SHORT_LEASE, type Plan, type Step } from '../format/plan';
 import { readPlan, SAVED_FOLDER } from '../format/planFile';
 import { without } from '../format/shapes';
-import { plans, type Scope } from './drawPlan';
+import { plans, withClosing, type Scope } from './drawPlan';
 
 /** A larger plan would cost as much as several cases. */
 const workMax = { requests: 150, 'ms of waiting': 2_000 } as const;
@@ -56,12 +56,13 @@ export function derivedPlans(
     .filter((all) => all.length > 0)
     .map((all) => fc.constantFrom(...all));
   if (sources.length === 0) return undefined;
-  return fc.noBias(fc.oneof(...sources).chain((base) => mixedWith(base, scope)));
+  const mixed = fc.oneof(...sources).chain((base) => mixedWith(base, scope));
+  return fc.noBias(withClosing(mixed, scope));
 }
 
 export function mixedWith(base: Plan, scope: Scope): fc.Arbitrary<Plan> {
   const { members, flags: own = [] } = base.cluster;
-  // Raw calls and other clients would end the model before the stored steps are through.
+  // Raw calls and other clients would pause the model before the stored steps are through.
   const names = scope.features
     .get(members)!
     .filter((name) => name !== 'calls' && name !== 'contention');

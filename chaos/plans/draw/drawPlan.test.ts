@@ -11,7 +11,7 @@ import { Coverage } from '../search/coverage';
 import { derivedPlans } from './derive';
 import { plans, type Scope } from './drawPlan';
 import { featureNames, features } from './features';
-import { limitsOf, offeredFlags, respelled } from '../format/flags';
+import { limitsOf, offeredFlags, respelled, settable } from '../format/flags';
 import { isRequest, type Plan } from '../format/plan';
 import { readPlan, writePlan } from '../format/planFile';
 import { writesAndReadsThePast } from './sequences';
@@ -195,6 +195,19 @@ describe('the flags of a plan', () => {
     expect(respelled(flag, flags)).toBe(expected);
   });
 
+  it.each([
+    ['--log-level=warn', '--log-level=warn'],
+    ['--unsafe-no-fsync', '--unsafe-no-fsync=true'],
+    ['--unknown=1', undefined],
+    ['--wal-dir=x', undefined],
+    ['--log-outputs=x', undefined],
+    ['--log-level=/etc/x', undefined],
+    ['--log-level=warn --wal-dir=x', undefined],
+  ])('that no search draws: %s becomes %s', (flag, expected) => {
+    const more = '\n  --unsafe-no-fsync \n  --wal-dir \n  --log-outputs ';
+    expect(settable(flag, [help + more])).toBe(expected);
+  });
+
   it('tell the model its limits', () => {
     expect(limitsOf(['--max-txn-ops', '9', '--max-txn-ops=4'])).toMatchObject({
       txnOps: 4,
@@ -261,4 +274,16 @@ describe('a plan file', () => {
 
 it('the padding of a value is abbreviated, however long it is', () => {
   expect(withoutPadding(`1${'x'.repeat(2e7)}`)).toBe('1<20000000 times x>');
+});
+
+it('a case compares the members before it uses their hidden state', () => {
+  const endings = sample(scopeOf(), 30).map(({ steps }) =>
+    steps
+      .slice(steps.findIndex(({ f }) => f === 'compare'))
+      .map(({ f }) => f)
+      .join(' '),
+  );
+  for (const ending of endings)
+    expect(ending).toMatch(/^compare (leaseRevoke )*compact( defragment kill recover)?$/);
+  expect(endings.join()).toContain('leaseRevoke compact defragment kill recover');
 });

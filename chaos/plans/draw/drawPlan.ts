@@ -5,6 +5,7 @@ import { leavesOf, mapFields } from '../../../src/history';
 import type { FlagChoices } from '../../target';
 import { faultsOf } from '../faults/draw';
 import { isEtcdRequest } from '../format/requestShapes';
+import { closingSteps } from './closing';
 import { boundedKeys, forLiveCluster, writesAndReadsThePast } from './sequences';
 import {
   featureNames,
@@ -32,6 +33,8 @@ export interface Scope {
   /** The features for each number of members. */
   readonly features: ReadonlyMap<number, readonly FeatureName[]>;
   readonly flags: OfferedFlags;
+  /** These list the further flags that a stored plan may set. Default none. */
+  readonly helpTexts?: FlagChoices['helpTexts'];
   readonly exclusiveFlags?: FlagChoices['exclusive'];
   readonly isKubernetes: boolean;
   /** Whether other clients use the store, so that no step may harm it. */
@@ -110,17 +113,33 @@ export function plansOf(scope: Scope, mayBeLong = false): fc.Arbitrary<Plan> {
     return fc.tuple(someOf(possible, members), rounds).chain(([names, roundCount]) =>
       clusters(members, names, scope).chain((cluster) => {
         const has = (name: FeatureName): boolean => names.includes(name);
-        const setting = { ...scope, members, has, limits: limitsOf(cluster.flags ?? []) };
+        const setting = { ...scope, ...cluster, has, limits: limitsOf(cluster.flags ?? []) };
         const end: readonly Step[] = possible.includes('inspection') ? [{ f: 'inspect' }] : [];
-        return stepsInRounds(roundCount, names, setting).map((steps) => ({
-          cluster,
-          steps: scope.isLive ? steps.flatMap(harmless) : [...steps, ...end],
-        }));
+        const drawnSteps = stepsInRounds(roundCount, names, setting);
+        if (scope.isLive)
+          return drawnSteps.map((steps) => ({ cluster, steps: steps.flatMap(harmless) }));
+        const open = drawnSteps.map((steps) => ({ cluster, steps: [...steps, ...end] }));
+        return mayBeLong ? withClosing(open, scope) : open;
       }),
     );
   });
   // fast-check prefers small and extreme values, which would make some features rare.
   return fc.noBias(plan);
+}
+
+/** The members are compared first, since the closing steps could repair a difference. */
+export function withClosing(
+  open: fc.Arbitrary<Plan>,
+  { features: bySize, isKubernetes }: Scope,
+): fc.Arbitrary<Plan> {
+  // A restart would also repair what the probes look for in the memory of a member.
+  return fc.tuple(open, drawn.oneIn(3)).map(([plan, restarts]) => {
+    const closing = closingSteps(plan, bySize.get(plan.cluster.members)!, {
+      isKubernetes,
+      restarts,
+    });
+    return { ...plan, steps: [...plan.steps, { f: 'compare' }, ...closing] };
+  });
 }
 
 function someOf(
@@ -149,11 +168,13 @@ function clusters(
     )
     .filter((purpose) => offered[purpose].length > 0)
     .map((purpose) => fc.constantFrom(...offered[purpose]));
-  return fc.tuple(fc.tuple(...choices), fc.constantFrom(200, 2_000)).map(([all, keys]) => {
+  return fc.tuple(fc.tuple(...choices), drawn.sizes(30, 3)).map(([all, size]) => {
     const named = [...new Map(all.map((flag) => [nameOfFlag(flag), flag])).values()];
     const flags = named.filter(
       (flag, i) => !named.slice(i + 1).some((later) => areExclusive(flag, later, exclusiveFlags)),
     );
+    // Keys cost more to write if transactions must be narrow.
+    const keys = Math.ceil(size * Math.min(1, limitsOf(flags).txnOps / 100));
     return {
       members,
       ...(names.includes('tls') && { tls: true }),
@@ -170,7 +191,7 @@ function stepsInRounds(
   setting: Setting,
 ): fc.Arbitrary<readonly Step[]> {
   if (count === 1) return stepLists(names, setting, 'whole');
-  // These two end the work of the model, so they wait for the last round.
+  // These two make the model forget the past, so they wait for the last round.
   const lasting = names.filter((name) => name !== 'calls' && name !== 'contention');
   const rounds = Array.from({ length: count }, (_, i) => {
     const own = fc.tuple(
@@ -208,7 +229,7 @@ function stepLists(
     .chain((steps) => fc.tuple(...steps.map((step) => withFault(step, setting))));
 }
 
-/** Gives some requests to other clients. They start late, since their writes end the model. */
+/** Gives some requests to other clients. They start late, since their writes pause the model. */
 function contentionOf(draws: fc.Arbitrary<readonly Step[]>): fc.Arbitrary<Episode> {
   return fc.array(draws, { minLength: 2, maxLength: 5, size: 'max' }).map((groups) => {
     const requests = groups.flat().filter(isQuick);
@@ -218,6 +239,7 @@ function contentionOf(draws: fc.Arbitrary<readonly Step[]>): fc.Arbitrary<Episod
 
 /** Whether a step is a request that is cheap enough to send many times. */
 function isQuick(step: Step): boolean {
+  if ('atOnce' in step) return false;
   if (step.f === 'txn' && leavesOf(step).length > QUICK_OPERATIONS_MAX) return false;
   return isRequest(step) && !['scan', 'call'].includes(step.f) && step.padding === undefined;
 }
@@ -237,6 +259,8 @@ function interleave(
 }
 
 function withFault(step: Step, setting: Setting): fc.Arbitrary<Step> {
+  // Under a fault, each of hundreds of requests could wait for its timeout.
+  if ('atOnce' in step) return fc.constant(step);
   return fc
     .tuple(withDelivery(step, setting), faultsOf(step, setting))
     .map(([delivered, fault]) => withoutGaps({ ...delivered, fault }));

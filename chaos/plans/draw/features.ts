@@ -13,6 +13,7 @@ import type { Limits, OfferedFlags } from '../format/flags';
 import {
   FILLED_KEY,
   LONG_TTL_SECONDS,
+  type ClusterPlan,
   type FaultName,
   type MemberChoice,
   type Request,
@@ -24,8 +25,7 @@ import * as drawn from './requests';
 export type FeatureName = keyof typeof features;
 
 /** What the generators of a feature know about the rest of the case. */
-export interface Setting {
-  readonly members: number;
+export interface Setting extends Pick<ClusterPlan, 'members' | 'keys'> {
   readonly limits: Limits;
   readonly isKubernetes: boolean;
   readonly has: (name: FeatureName) => boolean;
@@ -248,14 +248,21 @@ export const features = tableOf({
   slowWatches: { episode: slowWatchEpisode },
   manyLeases: {
     sample: { f: 'leaseLeases', value: {} },
-    episode: () => fc.constantFrom(12, 12, 200).map((count) => [[{ f: 'manyLeases', count }]]),
+    episode: () => drawn.sizes(2, 3).map((count) => [[{ f: 'manyLeases', count }]]),
   },
-  // The calls are cheap, but end the work of the model, so there are many and they come late.
+  // The calls are cheap, but pause the model, so there are many and they come late.
   calls: { episode: () => drawn.rawCalls.map((calls) => [[], calls]) },
   // `drawPlan` applies these six features to the steps of the others.
   concurrency: { cost: 'low', isSafe: true, isForKubernetes: true },
   cancellation: { isForKubernetes: true },
-  repetition: { isForKubernetes: true },
+  repetition: {
+    isForKubernetes: true,
+    episode: ({ isKubernetes }) =>
+      weighted<Episode>(
+        [2, fc.constant([])],
+        [isKubernetes ? 0 : 1, drawn.bursts.map((steps) => [steps])],
+      ),
+  },
   contention: {},
   metadata: { cost: 'low' },
   gateway: { cost: 'low', excludes: 'tls', sample: { ...op.range('a'), via: 'gateway' } },
@@ -265,8 +272,8 @@ export const features = tableOf({
   },
   data: {
     sample: op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }),
-    steps: () =>
-      singly(weighted<Step>([2, drawn.scans], [1, drawn.largePuts], [1, drawn.manyPuts])),
+    steps: ({ keys }) =>
+      singly(weighted<Step>([2, drawn.scans(keys)], [1, drawn.largePuts], [1, drawn.manyPuts])),
   },
   flags: { cost: 'low', isForKubernetes: true, flags: ['tuning'] },
   tls: { isForKubernetes: true },

@@ -30,6 +30,18 @@ type Requests = fc.Arbitrary<Request>;
 export const oneIn = (count: number): fc.Arbitrary<boolean> =>
   fc.nat(count - 1).map((n) => n === 0);
 
+/**
+ * Generates a size in one of several orders of magnitude, since stores work in batches of unknown
+ * sizes. Each order costs ten times as much as the one before, and is half as likely.
+ */
+export function sizes(min: number, orderCount: number): fc.Arbitrary<number> {
+  const orders = Array.from({ length: orderCount }, (_, i) => {
+    const own = fc.integer({ min: min * 10 ** i, max: min * 10 ** (i + 1) });
+    return [2 ** (orderCount - i), own] as const;
+  });
+  return weighted(...orders);
+}
+
 const key = fc.constantFrom('a', 'b', 'ab', 'c');
 const value = fc.constantFrom('1', '2', '3');
 export const lease = fc.constantFrom('1', '1', '2');
@@ -203,9 +215,13 @@ export const maintenanceRequests: Requests = fc
 
 export const alarms = fc.constantFrom(...alarmNames, 'NOSPACE');
 
-export const scans: Requests = fc
-  .constantFrom(1, 2, 20, 100)
-  .map((times) => ({ f: 'scan', value: { times } }));
+/** A scan that reads more keys than this could exceed its time limit on a correct store. */
+const SCANNED_KEYS_MAX = 200_000;
+
+export const scans = (keyCount = 0): Requests =>
+  fc
+    .constantFrom(...[1, 2, 20, 100].filter((times) => times * keyCount <= SCANNED_KEYS_MAX))
+    .map((times) => ({ f: 'scan', value: { times } }));
 
 /** Generates requests just within and just beyond the limits of the store. */
 export function requestsAtLimits({ txnOps, requestBytes }: Limits): fc.Arbitrary<readonly Step[]> {
@@ -229,13 +245,20 @@ export function requestsAtLimits({ txnOps, requestBytes }: Limits): fc.Arbitrary
 }
 
 export const largePuts: fc.Arbitrary<RequestStep> = fc
-  .tuple(plainPut, fc.constantFrom(5_000, 200_000))
+  .tuple(plainPut, sizes(500, 3))
   .map(([request, padding]) => ({ ...request, padding }));
 
 /** Writes more keys than a store reads, sorts or streams in one batch. */
-export const manyPuts: Requests = value.map((text) =>
-  op.txn({ success: Array.from({ length: 30 }, (_, i) => op.put(`b${i}`, i % 3 ? text : '0')) }),
-);
+export const manyPuts: Requests = fc
+  .tuple(value, sizes(10, 1))
+  .map(([text, length]) =>
+    op.txn({ success: Array.from({ length }, (_, i) => op.put(`b${i}`, i % 3 ? text : '0')) }),
+  );
+
+/** Makes many revisions, which a store compacts, and sends to a late watch, in batches. */
+export const bursts: fc.Arbitrary<readonly Step[]> = fc
+  .tuple(plainPut, plainPut, sizes(1, 3))
+  .map(([first, second, times]) => [first, second].map((put) => ({ ...put, times, atOnce: 50 })));
 
 /** Generates a call of these RPCs: at random, with few fields, or with one at an extreme. */
 const callsOf = (names: readonly string[]): Requests =>

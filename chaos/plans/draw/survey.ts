@@ -56,6 +56,7 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
   const scope = {
     features: new Map(bySize),
     flags,
+    helpTexts: choices.helpTexts,
     exclusiveFlags: choices.exclusive,
     isKubernetes,
     isLive,

@@ -4,7 +4,7 @@ import { counted } from '../../../src/basics/words';
 import { Unsupported } from '../../stage';
 import { harmless, suits, type Scope } from '../draw/drawPlan';
 import { featureNames, features as allFeatures, type FeatureName } from '../draw/features';
-import { respelled } from './flags';
+import { respelled, settable } from './flags';
 import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from './plan';
 import { featuresOfCluster, featuresOfStep, leasesIn } from './traits';
 
@@ -40,9 +40,8 @@ export function fitted(plan: Plan, scope: Scope): Plan {
   if (missing !== undefined) throw new Unsupported(`the plan uses ${missing}, which ${reason}`);
   const unsafe = isLive && steps.find(mayAffectOthers);
   if (unsafe) throw new Unsupported(`the plan has a ${unsafe.f} step that ${reason}`);
-  // A plan may come from someone else, so it may set no flag that a search would not draw.
   const flags = (cluster.flags ?? []).map((flag) => {
-    const spelled = respelled(flag, offered);
+    const spelled = respelled(flag, offered) ?? settable(flag, scope.helpTexts ?? []);
     if (spelled === undefined) throw new Unsupported(`plans cannot set ${flag} on this target`);
     return spelled;
   });

@@ -2,6 +2,7 @@
  * The server flags that plans draw from. A flag is offered if the store lists or accepts it, so no
  * table of versions is needed. None of them may change a response, except through `limitsOf`.
  */
+import { parseDuration } from '../../../src/basics/goDuration';
 import type { FlagChoices } from '../../target';
 
 /** Stands for the path of a file with a secret, which the runner writes for each case. */
@@ -93,18 +94,43 @@ export function areExclusive(
   );
 }
 
-export function offeredFlags({ helpTexts, accepts, listed, fixed }: FlagChoices): OfferedFlags {
-  const isInHelp = (flag: string): boolean => {
-    const entry = new RegExp(`^\\s+${flag.split('=', 1)[0]}\\s`, 'm');
-    return helpTexts.length > 0 && helpTexts.every((help) => entry.test(help));
-  };
-  const spelled = (flag: string): string | undefined => {
-    const spellings = [flag, flag.replace('--', '--experimental-')];
-    const isHidden = (one: string): boolean => helpTexts.length > 0 && accepts?.(one) === true;
-    return spellings.find(isInHelp) ?? spellings.find(isHidden);
-  };
+/** Returns a flag as the store spells it; undefined if the store does not have it. */
+function spelled(
+  flag: string,
+  { helpTexts, accepts }: Pick<FlagChoices, 'helpTexts' | 'accepts'>,
+): string | undefined {
+  if (helpTexts.length === 0) return undefined;
+  const plain = flag.replace('--experimental-', '--');
+  const spellings = [plain, plain.replace('--', '--experimental-')];
+  const isInHelp = (one: string): boolean =>
+    helpTexts.every((help) => new RegExp(`^\\s+${one.split('=', 1)[0]}\\s`, 'm').test(help));
+  return spellings.find(isInHelp) ?? spellings.find((one) => accepts?.(one));
+}
+
+/** Our own flags decide where members listen, connect and write, and how long an election takes. */
+const ownFlags = [
+  /^--(?:name|help|version|force-new-cluster|heartbeat-interval|election-timeout)$/,
+  /-(?:dir|file|path|urls?|addr|(?<!reuse-)address|endpoints?)$/,
+  /initial-cluster|discovery|proxy|tracing|log-output|log-rotation|cert-auth|auto-tls/,
+];
+
+/**
+ * Returns any flag in the store's help, as it is spelled there. A plan may come from someone else,
+ * so it may set none of our own flags, and no value that could be a path or an address.
+ */
+export function settable(flag: string, helpTexts: readonly string[]): string | undefined {
+  // Without a value, a flag could take the next argument for one.
+  const whole = flag.includes('=') ? flag : `${flag}=true`;
+  const isSafe =
+    /^--[a-z][a-z\d-]*=[\w.,=*+-]*$/.test(whole) &&
+    !ownFlags.some((own) => own.test(nameOfFlag(flag)));
+  return isSafe ? spelled(whole, { helpTexts }) : undefined;
+}
+
+export function offeredFlags(choices: FlagChoices): OfferedFlags {
+  const { helpTexts, listed, fixed } = choices;
   const offered = (flags: readonly string[]): readonly string[] => [
-    ...flags.flatMap((flag) => spelled(flag) ?? []),
+    ...flags.flatMap((flag) => spelled(flag, choices) ?? []),
     ...listed.filter((flag) => flags.some((other) => nameOfFlag(other) === nameOfFlag(flag))),
   ];
   const byPurpose = Object.entries(featureFlags).map(([name, flags]) => [name, offered(flags)]);
@@ -160,6 +186,9 @@ export interface Limits {
   readonly hasSmallQuota: boolean;
   /** Whether the store may compact revisions without a request of ours. */
   readonly compactsItself: boolean;
+  /** How much of its past such a store must keep, by time or by revisions. 0 means nothing. */
+  readonly retainedMs: number;
+  readonly retainedRevisions: number;
   /** Whether the flags make a physical compaction of many keys take long. */
   readonly compactsSlowly: boolean;
   /** The checks by which the store looks for corruption. */
@@ -181,26 +210,26 @@ const SMALL_QUOTA_BYTES = 64 * 1024 * 1024;
 /** Reads the limits from flags, of which the last one wins. The defaults are etcd's. */
 export function limitsOf(flags: readonly string[]): Limits {
   const text = flags.join(' ');
-  const valueOf = (name: string): number | undefined => {
-    const value = [...text.matchAll(new RegExp(`--${name}[= ](\\d+)`, 'g'))].at(-1)?.[1];
-    return Number(value ?? 0) || undefined;
-  };
+  const textOf = (name: string): string =>
+    [...text.matchAll(new RegExp(`--${name}[= ](\\S+)`, 'g'))].at(-1)?.[1] ?? '0';
+  const valueOf = (name: string): number | undefined => parseInt(textOf(name), 10) || undefined;
+  const retention = textOf('auto-compaction-retention');
+  const retentionMs = parseDuration(/^\d+$/.test(retention) ? `${retention}h` : retention);
+  const isByRevision = textOf('auto-compaction-mode') === 'revision';
   const quotaBytes = valueOf('quota-backend-bytes') ?? Infinity;
   return {
     quotaBytes,
     txnOps: valueOf('max-txn-ops') ?? 128,
     requestBytes: valueOf('max-request-bytes') ?? 1.5 * 1024 * 1024,
     hasSmallQuota: quotaBytes < SMALL_QUOTA_BYTES,
-    compactsItself: valueOf('auto-compaction-retention') !== undefined,
+    compactsItself: retentionMs !== 0,
+    retainedMs: isByRevision ? 0 : (retentionMs ?? 0),
+    retainedRevisions: isByRevision ? Number(retention) || 0 : 0,
     compactsSlowly: text.includes('compaction-batch-limit'),
     corruptionChecks: corruptionChecksOf(flags),
     hasBriefTokens: valueOf('auth-token-ttl') === 1 && !text.includes('--auth-token=jwt'),
     checksOften: /compact-hash-check-time=\d{1,3}ms/.test(text),
-    isStrict:
-      text
-        .match(/--strict-reconfig-check=\w+/g)
-        ?.at(-1)
-        ?.endsWith('true') === true,
+    isStrict: textOf('strict-reconfig-check') === 'true',
     notifiesOften: /watch-progress-notify-interval=\d{1,3}ms/.test(text),
   };
 }

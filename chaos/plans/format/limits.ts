@@ -12,6 +12,7 @@ export const planLimits = {
   characters: 64 * MIB,
   flags: 1_000,
   requests: 100_000,
+  'initial keys': 1_000_000,
   'bytes to send': 256 * MIB,
   'ms of waiting': 600_000,
 };
@@ -58,6 +59,7 @@ export function workOf({ cluster, steps }: Plan): Amounts {
   const waits = steps.map((step) => (step.afterMs ?? 0) + ('ms' in step ? step.ms : 0));
   return {
     flags: cluster.flags?.length ?? 0,
+    'initial keys': cluster.keys ?? 0,
     requests:
       total((step) => (step.f === 'scan' ? step.value.times : 1)) +
       sum(steps.map((step) => (step.f === 'manyLeases' ? step.count : 0))),

@@ -115,6 +115,8 @@ const clusterSteps = {
   tamper: record({}, { member }),
   /** Checks what each member reports: its status, its hashes and its HTTP endpoints. */
   inspect: record({}),
+  /** Heals all faults, and compares the members with each other and with the model. */
+  compare: record({}),
   /** Grants this many leases, of which every second one expires within seconds. */
   manyLeases: record({ count: within('a number from 1 to 5000', 1, 5_000) }),
   /** Stops reading the watch stream with this name, or goes on with it. */

@@ -8,7 +8,6 @@ import type { Scene } from './scene';
 import { backgroundKeys } from './sender';
 
 const BATCH_KEYS_MAX = 100;
-const BATCHES_MAX = 20;
 const WRITERS = 8;
 const WRITE_MS = 600;
 /** The fault comes after this many writes of a load, and the load ends after twice as many. */
@@ -24,17 +23,24 @@ export class Background {
     this.loadPrefix = `${scene.sender.isKubernetes ? ROOT : backgroundKeys.key}load/`;
   }
 
-  /** Writes the first keys of a cluster, as far as its limits allow. */
+  /** Writes the first keys of a cluster. If the store rejects some, the trace says so. */
   async fill(count: number, txnOps: number): Promise<void> {
-    const { scene } = this;
-    const size = Math.min(BATCH_KEYS_MAX, txnOps);
-    for (let first = 0; first < Math.min(count, size * BATCHES_MAX); first += size) {
-      const puts = Array.from({ length: size }, (_, i) =>
-        op.put(`${backgroundKeys.key}${first + i}`, '1'),
+    const { scene, acknowledged } = this;
+    while (acknowledged.length < count) {
+      const length = Math.min(BATCH_KEYS_MAX, txnOps, count - acknowledged.length);
+      const puts = Array.from({ length }, (_, i) =>
+        op.put(`${backgroundKeys.key}${acknowledged.length + i}`, '1'),
       );
       const reply = await scene.send(0, op.txn({ success: puts }), scene.patienceMs);
-      if (reply.type === 'lost')
+      if (reply.type === 'lost' || reply.type === 'void')
         throw new Error(`the first keys could not be written: ${reply.error}`);
+      if (reply.type !== 'served') {
+        scene.lines.push(
+          `the store takes only ${acknowledged.length} of those keys (${reply.error})`,
+        );
+        return;
+      }
+      acknowledged.push(...puts.map(({ key }) => key));
     }
   }
 
@@ -60,16 +66,21 @@ export class Background {
     await (acting ?? act());
   }
 
-  /** Ends the case if a member lacks an acknowledged write of a load. */
+  /** Ends the case if a member lacks an acknowledged key. */
   async assertKept(member: number): Promise<void> {
     const { scene, acknowledged } = this;
     // A raw call may delete any key.
     if (acknowledged.length === 0 || scene.used.has('calls')) return;
-    const all = { key: this.loadPrefix, end: `${this.loadPrefix.slice(0, -1)}0` };
-    const reply = await scene.ask(member, (options) => scene.sender.client.range(all, options));
+    const { key, end } = scene.sender.isKubernetes
+      ? { key: this.loadPrefix, end: `${this.loadPrefix.slice(0, -1)}0` }
+      : backgroundKeys;
+    const reply = await scene.send(member, op.range(key, { end }), scene.patienceMs);
+    if (reply.type === 'lost' || reply.type === 'void')
+      throw new Error(`the other keys could not be read: ${reply.error}`);
+    // An alarm may forbid all reads.
     if (reply.type !== 'served') return;
-    const keys = new Set(reply.value.kvs.map(({ key }) => key));
-    const missing = acknowledged.filter((key) => !keys.has(key));
+    const keys = new Set(reply.value.kvs.map((kv) => kv.key));
+    const missing = acknowledged.filter((one) => !keys.has(one));
     if (missing.length === 0) return;
     throw new CaseFailure({
       kind: findingKinds.missing,

@@ -39,6 +39,7 @@ export class Contention implements AsyncDisposable {
   }
 
   start(addressed: Addressed): void {
+    this.phase = 'running';
     for (let i = 0; i < addressed.step.clients!; i++) {
       const earlier = this.latest.length < CLIENTS_AT_ONCE_MAX ? undefined : this.latest.shift();
       const work = earlier?.then(() => this.repeat(addressed)) ?? this.repeat(addressed);

@@ -50,7 +50,7 @@ const LASTING_SECONDS = 60n;
 /** Members that differ for this long, each without a change, will not converge. */
 const DIVERGED_MS = 1_500;
 
-class NoContents extends Error {}
+export class NoContents extends Error {}
 
 export class ContentsReader {
   /** How many keys were seen to survive the last restart. */

@@ -50,6 +50,7 @@ export const allowed: Readonly<Record<Source, readonly string[]>> = {
     'Late events on a busy member are inconclusive, since their delay has no limit',
   ],
   Maintenance: [
+    'A revision may be compacted once it has been outdated for nine tenths of the retention',
     'The write that exceeds the quota may take effect although it gets an error',
     'While an alarm is raised, a request that would change nothing may be served or rejected',
     'The hashes of two members are compared only if both have compacted the same revision',

@@ -92,8 +92,13 @@ export interface Outcome {
 /** A request this close to the size limit may be on either side, as the store adds a header. */
 const SIZE_MARGIN_BYTES = 500;
 
-/** Returns the allowed outcomes, the most usual one first. */
-export function outcomesOf(state: State, call: Call, limits: Limits): readonly Outcome[] {
+/** Returns the allowed outcomes, the most usual one first. `compactedMax` is by retention. */
+export function outcomesOf(
+  state: State,
+  call: Call,
+  limits: Limits,
+  compactedMax = -1,
+): readonly Outcome[] {
   const { request } = call;
   const listsAlarms = request.f === 'alarmList' && !limits.hasSmallQuota;
   const executed: Outcome = listsAlarms
@@ -118,7 +123,7 @@ export function outcomesOf(state: State, call: Call, limits: Limits): readonly O
     ['corrupt', isAlarmed('CORRUPT'), isChange],
     ['full', isAlarmed('NOSPACE') && addsData(request), isGrowth],
     ['duplicate', mayOverlap(request), overlap !== undefined],
-    ['compacted', limits.compactsItself && namesRevision(request), false],
+    ['compacted', needsRevisionBefore(request, compactedMax), false],
   ];
   const possible = grounds.filter(([, isPossible]) => isPossible);
   const certain = possible.filter(([, , isCertain]) => isCertain);
@@ -171,9 +176,13 @@ function hasNewValue(after: NaiveModel, before: NaiveModel): boolean {
   );
 }
 
-function namesRevision(request: Request): boolean {
+/** Whether a compaction at this revision makes the store reject the request. */
+export function needsRevisionBefore(request: Request, compacted: number): boolean {
+  if (request.f === 'compact') return request.value.revision <= compacted;
   const leaves = isEtcdRequest(request) ? leavesOf(request) : [];
-  return leaves.some(({ value }) => 'revision' in value && value.revision);
+  return leaves.some(
+    ({ value }) => 'revision' in value && value.revision > 0 && value.revision < compacted,
+  );
 }
 
 /** The JSON of a transaction is longer than its message. */

@@ -7,6 +7,8 @@ import type { Scene } from './scene';
 
 const PAST_READS = 4;
 
+export const isLeaseId = (name: string): boolean => /^-?\d+$/.test(name);
+
 /** `created` has the names of the case's users, and the ids of its leases. */
 export function finalReads(
   { used, cluster, sender }: Scene,
@@ -14,7 +16,7 @@ export function finalReads(
   allKeys: RequestOf<'range'>,
   created: ReadonlySet<string>,
 ): readonly Addressed[] {
-  const ids = [...created].filter((name) => /^-?\d+$/.test(name));
+  const ids = [...created].filter(isLeaseId);
   // Kubernetes never asks about a lease.
   const leases = sender.isKubernetes ? [] : ids;
   const users = [...created].filter((name) => !ids.includes(name) && name !== ROOT_ROLE);

@@ -71,7 +71,10 @@ export class Inspection {
     if (alarms === undefined || statuses.slice(0, serving.length).includes(undefined)) return [];
     const [state, ...others] = model.isOn && model.isSettled ? model.states : [];
     const { limits } = model.options;
-    const { compacted } = (others.length === 0 && !limits.compactsItself && state?.kv) || {};
+    const { compacted = -Infinity } = (others.length === 0 && state?.kv) || {};
+    // The store may go on compacting during the inspection.
+    const unknownMax = model.compactedMax(performance.now() + scene.patienceMs);
+    const isKnown = compacted >= Math.max(unknownMax, model.adoptedAt || -1);
     const voterIds = statuses.slice(0, serving.length).map((one) => one!.header?.memberId ?? 0n);
     const facts = {
       voterIds: scene.cluster.capabilities.has('leader') ? voterIds : undefined,
@@ -80,10 +83,7 @@ export class Inspection {
       revision: read.type === 'served' ? BigInt(read.revision) : statuses[0]!.header!.revision,
       hasKeys: state && model.states.every(({ kv }) => kv.current.length > 0),
       isAuthEnabled: others.length === 0 ? state?.rules.isEnabled : undefined,
-      compacted:
-        compacted === undefined
-          ? undefined
-          : BigInt(scene.sender.namespace.toStore.revision!(compacted)),
+      compacted: isKnown ? BigInt(scene.sender.namespace.toStore.revision!(compacted)) : undefined,
       limits,
     };
     const failures = asked.map(async (member, i) => {
@@ -242,7 +242,7 @@ export class Inspection {
     const isExcused =
       'isUnsupported' in reply ||
       (reply.type === 'rejected' && reply.code === 'dataLoss') ||
-      (reason === 'compacted' && this.model.options.limits.compactsItself);
+      (reason === 'compacted' && this.model.compactedMax(performance.now()) > 1);
     if (isExcused || !this.members.serving.includes(member)) return undefined;
     const actual = `${this.scene.names[member]}: ${rpc} fails (${reply.error})`;
     const symptom = `safeguard:no ${rpc}` as const;

@@ -2,7 +2,7 @@ import { op } from '../../../src/history';
 import { limitsOf } from '../format/flags';
 import type { Request } from '../format/plan';
 import { access } from '../draw/requests';
-import { inspectionsOf } from './expected';
+import { emptyState, inspectionsOf } from './expected';
 import { Model } from './model';
 import { failureOfMismatch, type Exchange } from './responses';
 import type { Reply } from './reply';
@@ -304,3 +304,43 @@ describe('a store that ignores a rule, which a write without a response may have
     expect([symptom, suspicion]).toEqual(['ignored-permissions:compact', undefined]);
   });
 });
+
+const compacted = rejected('etcdserver: mvcc: required revision has been compacted');
+
+it.each([
+  ['0', 9_000, 'rejected:range'],
+  ['1h', 9_000, 'rejected:range'],
+  ['0.5h', 9_000, 'rejected:range'],
+  ['1', 9_000, 'rejected:range'],
+  ['1s', 500, 'rejected:range'],
+  ['1s', 1_000, 'none'],
+  ['2 --auto-compaction-mode=revision', 9_000, 'rejected:range'],
+  ['1 --auto-compaction-mode=revision', 9_000, 'none'],
+])('with the retention %s, a compaction after %d ms has the symptom %s', (text, endMs, symptom) => {
+  const writes = [2, 3, 4].map((revision): Row => [put, served(revision)]);
+  const rows: Row[] = [...writes, [op.range('a', { revision: 2 }), compacted, { endMs }]];
+  expect(modelAfter(rows, [`--auto-compaction-retention=${text}`]).symptom).toBe(symptom);
+});
+
+it.each<[string, Row, string]>([
+  ['a right read', [get, read(5, pair('1', 4))], 'fits'],
+  ['a wrong read', [get, read(5)], 'differs'],
+  ['a wrong revision', [put, served(7)], 'differs'],
+  ['a read of the unknown past', [op.range('a', { revision: 3 }), read(5)], 'fits'],
+  ['an earlier compaction', [op.range('a', { revision: 4 }), compacted], 'fits'],
+  ['a compaction of the present', [op.range('a', { revision: 5 }), compacted], 'differs'],
+  ['a stale serializable read', [staleGet, read(3)], 'fits'],
+  ['a read after a lease may have expired', [get, read(6), { endMs: 100 }], 'is not followed'],
+])(
+  'the model judges %s by the state that it has adopted',
+  (_, [request, reply, more], expected) => {
+    const { model } = modelAfter([[{ f: 'call', rpc: 'put', request: {} }, served(4)]]);
+    const kv = emptyState().kv.copy(5);
+    kv.states.fill([pair('1', 4)]);
+    model.adopt({ ...emptyState(), kv }, 100);
+    const mismatch = model.observe([
+      { request, reply, user: 'root', startMs: 8, endMs: 9, ...more },
+    ]);
+    expect(model.isOn ? (mismatch ? 'differs' : 'fits') : 'is not followed').toBe(expected);
+  },
+);

@@ -4,7 +4,7 @@
  * their times allow, and the short lease may expire at any time after its TTL.
  *
  * Invariant: a mismatch is reported only if no state explains it. If the set grows too large, the
- * model gives up, and only the other checks remain.
+ * model gives up until it adopts the store's state, and only the other checks remain.
  *
  * A store that ignores a rule can look like one in which a pending write has lifted that rule, and
  * only a later, correct response contradicts this. So the model also follows the states in which a
@@ -14,7 +14,7 @@ import { crc32 } from 'node:zlib';
 
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { groupBy } from '../../../src/basics/lists';
-import { mapFields } from '../../../src/history';
+import { leavesOf, mapFields } from '../../../src/history';
 import {
   isOpaque,
   requestOf,
@@ -23,12 +23,13 @@ import {
   type Request,
   type RequestStep,
 } from '../format/plan';
-import { isEtcdRequest } from '../format/requestShapes';
+import { isEtcdRequest, isTxnOperation } from '../format/requestShapes';
 import {
   addsData,
   emptyState,
   hasShortLease,
   mayWrite,
+  needsRevisionBefore,
   outcomesOf,
   type Call,
   type Outcome,
@@ -36,6 +37,7 @@ import {
 } from './expected';
 import { symptomOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
 import { isAnswer } from './reply';
+import { Retention } from './retention';
 
 interface Candidate {
   readonly state: State;
@@ -76,14 +78,34 @@ export class Model {
   hasGaps: boolean;
   /** How many responses were compared. */
   comparedCount = 0;
+  /** The revision of the state that was last adopted, before which all is unknown; 0 if none was. */
+  adoptedAt = 0;
+  readonly retention: Retention;
   private candidates: readonly Candidate[] = [{ state: emptyState(), pending: [] }];
   /** The candidates that have a breach. */
   private suspects: readonly Candidate[] = [];
   private newestRevision = 1;
   private expiryMs = Infinity;
+  /** When a lease of the adopted state may expire, which the model cannot follow. */
+  private untilMs = Infinity;
 
   constructor(readonly options: ModelOptions) {
     this.hasGaps = options.hasGaps;
+    this.retention = new Retention(options.limits);
+  }
+
+  adopt(state: State, untilMs: number): void {
+    this.candidates = [{ state, pending: [] }];
+    this.suspects = [];
+    this.adoptedAt = state.kv.revision;
+    this.expiryMs = Infinity;
+    this.untilMs = untilMs;
+    this.isOn = true;
+  }
+
+  /** Returns the highest revision that the store may have compacted without a known request. */
+  compactedMax(nowMs: number, { revision } = this.states[0]!.kv): number {
+    return this.retention.compactedMax(nowMs, this.hasGaps ? Infinity : revision);
   }
 
   get states(): readonly State[] {
@@ -113,7 +135,7 @@ export class Model {
   observe(exchanges: readonly Exchange[]): (Mismatch & { suspicion?: Suspicion }) | undefined {
     for (const exchange of exchanges) this.prepareFor(exchange, exchanges.length > 1);
     if (!this.isOn) return undefined;
-    const answered = exchanges.filter(({ reply }) => isAnswer(reply));
+    const answered = exchanges.filter((one) => isAnswer(one.reply) && !this.isUnknowable(one));
     let orders: readonly Order[] = [...this.candidates, ...this.suspects].map((candidate) => {
       return { candidate, left: answered };
     });
@@ -174,6 +196,7 @@ export class Model {
     if (breach === undefined) return undefined;
     const model = new Model({ ...this.options, hasGaps: this.hasGaps });
     model.expiryMs = this.expiryMs;
+    model.adoptedAt = this.adoptedAt;
     // A write that could still take effect would also explain a store that refutes the suspicion.
     model.candidates = suspects
       .filter((suspect) => suspect.breach!.exchange === breach.exchange)
@@ -185,7 +208,9 @@ export class Model {
     const { request, reply, startMs } = exchange;
     if (reply.type === 'served' && isEtcdRequest(request))
       this.newestRevision = Math.max(this.newestRevision, reply.revision);
-    if (isOpaque(request)) this.isOn = false;
+    if (reply.type === 'served' && isTxnOperation(request) && !mayBeStale(request))
+      this.retention.note(startMs, this.newestRevision);
+    if (isOpaque(request) || exchange.endMs >= this.untilMs) this.isOn = false;
     if (reply.type === 'void' || reply.type === 'rejected' || !mayWrite(request)) return;
     if (request.f === 'leaseGrant' && request.value.lease === SHORT_LEASE)
       this.expiryMs = Math.min(this.expiryMs, startMs + SHORT_TTL_SECONDS * 1_000);
@@ -201,7 +226,20 @@ export class Model {
       reply.type === 'served' &&
       (request.f !== 'leaseRevoke' || (!isConcurrent && reply.revision > 0));
     const hasManyPending = this.candidates.some(({ pending }) => pending.length > PENDING_MAX);
-    if (hasManyPending || (this.hasGaps && !hasRevision)) this.isOn = false;
+    if (hasManyPending || (this.hasGaps && !hasRevision) || this.isUnknowable(exchange))
+      this.isOn = false;
+  }
+
+  /** Whether the right response depends on what an adopted state lacks: its past and passwords. */
+  private isUnknowable({ request, reply }: Exchange): boolean {
+    if (this.adoptedAt === 0) return false;
+    if (request.f === 'login')
+      return this.states.some(({ passwords }) => !(request.value.name in passwords));
+    // A compaction that was served says all that the model needs to know.
+    if (request.f === 'compact' && reply.type === 'served') return false;
+    const isOlder =
+      mayBeStale(request) && reply.type === 'served' && reply.revision < this.adoptedAt;
+    return isOlder || needsRevisionBefore(request, this.adoptedAt);
   }
 
   /** Whether the store would be right to serve a request now. */
@@ -229,7 +267,8 @@ export class Model {
   /** Whether the state can change only by a further request. */
   get isSettled(): boolean {
     return (
-      this.expiryMs === Infinity && this.candidates.every(({ pending }) => pending.length === 0)
+      Math.min(this.expiryMs, this.untilMs) === Infinity &&
+      this.candidates.every(({ pending }) => pending.length === 0)
     );
   }
 
@@ -281,14 +320,20 @@ export class Model {
   }
 
   /** A store that is known to serve a request against some rule is followed when it does so. */
-  private allowed(state: State, call: Call): readonly Outcome[] {
+  private allowed(state: State, exchange: Exchange): readonly Outcome[] {
     const { limits, ignores = [] } = this.options;
-    return outcomesOf(state, call, limits).flatMap((outcome) => {
+    const compactedMax = this.compactedMax(exchange.endMs, state.kv);
+    return outcomesOf(state, exchange, limits, compactedMax).flatMap((outcome) => {
       const { rejection, ifIgnored } = outcome;
       const isExcused = ifIgnored && rejection?.symptom && ignores.includes(rejection.symptom);
       return isExcused ? [ifIgnored, outcome] : outcome;
     });
   }
+}
+
+/** etcd answers a transaction from a member's own state if it has only serializable reads. */
+function mayBeStale(request: Request): boolean {
+  return isEtcdRequest(request) && leavesOf(request).every(({ value }) => 'serializable' in value);
 }
 
 function isSound({ candidate }: Order): boolean {

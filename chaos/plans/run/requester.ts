@@ -54,6 +54,8 @@ export class Requester {
   readonly counts = { answered: 0, denied: 0 };
   /** Whether some write may still take effect. */
   hasLostWrite = false;
+  /** Whether a known defect has left the store in a state that may cause further failures. */
+  hasWrongState = false;
   /** The first step whose request the store does not support. */
   unsupported: string | undefined;
   /** Why a step did not reach the state that it is for. */
@@ -115,7 +117,10 @@ export class Requester {
       return this.contention.start(addressed);
     }
     const reply = await this.sendAlone(addressed);
-    if (!members.serving.includes(member)) return;
+    if (!members.serving.includes(member)) {
+      if (times > 1) scene.lines.push('not repeated, since that member cannot serve');
+      return;
+    }
     const together = atOnce === 1 ? '' : `, ${atOnce} concurrently`;
     if (times > 1) scene.lines.push(`the same, ${counted(times - 1, 'more time')}${together}`);
     for (let count = 1; count < times; count += atOnce) {
@@ -391,6 +396,7 @@ export class Requester {
     // After a wrong response to a read, the state is still known.
     const isOfRequest = failure.dependsOnRequest === true || isSelfExplaining(failure.symptom);
     if (all.length > 1 || mayWrite(request) || !isOfRequest) model.isOn = false;
+    this.hasWrongState ||= !model.isOn;
   }
 
   /** Reads the state of the store, since the responses so far fit both explanations. */

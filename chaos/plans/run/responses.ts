@@ -45,6 +45,7 @@ export interface ModelOptions {
 }
 
 interface Settings {
+  readonly adoptedAt?: number;
   readonly hasGaps: boolean;
   readonly options: ModelOptions;
 }
@@ -228,7 +229,9 @@ export function failureOfMismatch({ exchange, expected }: Mismatch, model: Setti
       : withoutPadding(rejection ? `rejected (${reason})` : response),
     actual: isRevision ? describeRevision(reply.revision) : actual,
     // An election can cause a rejection, or a wrong answer from a member's own memory of leases.
-    needsRepeat: reply.type !== 'served' || request.f.startsWith('lease'),
+    // A write without a response may have taken effect after the model adopted a state.
+    needsRepeat:
+      reply.type !== 'served' || request.f.startsWith('lease') || Boolean(model.adoptedAt),
     dependsOnRequest: !isGeneral && !isSelfExplaining(symptom),
     ...(ignored && { ignored }),
   };

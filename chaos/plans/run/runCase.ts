@@ -3,17 +3,12 @@
  * model's state at every member, the watches, the agreement of the members, the history rules, and
  * that every feature still works.
  */
-import { judgeRules } from '../../../models';
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
-import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { isInternalError } from '../../../src/basics/internalError';
 import { sum } from '../../../src/basics/lists';
-import { HistoryRecorder, op, type RequestOf } from '../../../src/history';
-import { counterexampleOf } from '../../checks/ruleCheckResult';
+import { op, type RequestOf } from '../../../src/history';
 import { offenceOfCrash, scriptOf } from '../../reproduce/script';
 import { Undecided } from '../../stage';
-import { scriptRules } from '../../stage/recordings';
-import { RequestLog } from '../../stage/requestLog';
 import { readOwnKeys } from '../draw/sequences';
 import type { FeatureName } from '../draw/features';
 import {
@@ -25,18 +20,21 @@ import {
   type ClusterStep,
   type Plan,
   type RebuildStep,
+  type Step,
 } from '../format/plan';
 import { objectList } from '../draw/requests';
 import { isSelfExplaining } from '../format/symptoms';
 import { describeCluster, featuresOfCluster, featuresOfStep } from '../format/traits';
+import { adoptState } from './adoption';
 import { Background } from './background';
+import { CaseHistory } from './caseHistory';
 import type { CaseResult, Phase } from './caseResult';
 import { BulkLeases } from './bulkLeases';
 import { ContentsReader } from './contents';
 import { mayWrite } from './expected';
 import { CaseFailure, isAboutPermissions, type Failure } from './failure';
 import { FaultSteps } from './faultSteps';
-import { finalReads } from './finalReads';
+import { finalReads, isLeaseId } from './finalReads';
 import { disturbsCluster, firstGroupOf } from './groups';
 import { Inspection } from './inspection';
 import { Members } from './members';
@@ -76,6 +74,8 @@ export async function runCase(plan: Plan, scene: Scene, options: CaseOptions): P
   return await new Case(plan, scene, watches, options).run();
 }
 
+const endsModel = (step: Step): boolean => isOpaque(step) || 'clients' in step;
+
 class Case {
   private readonly model: Model;
   private readonly members: Members;
@@ -90,10 +90,7 @@ class Case {
   private readonly deviations = new Map<string, Deviation>();
   /** Whether a step has given watch streams a reason to end. */
   private isDisturbed = false;
-  private readonly recorder = new HistoryRecorder({
-    clock: () => performance.now() * 1e6,
-    meta: { judge: { rules: scriptRules } },
-  });
+  private readonly history: CaseHistory;
   private readonly allKeys: RequestOf<'range'>;
   private stepCount = 0;
   private phase: Phase = 'steps';
@@ -116,10 +113,8 @@ class Case {
     // Kubernetes needs no error for a compacted revision, as long as the response is right.
     const limits = { ...options.limits, mayKeepPast: isKubernetes };
     this.model = new Model({ ...options, limits, ignores: ignored, hasGaps: skipsRevisions });
-    // The rules let a restarted member serve older revisions from its own state.
-    this.members = new Members(scene, (targets) =>
-      this.recorder.fault({ fault: 'restart', phase: 'injected', targets }),
-    );
+    this.history = new CaseHistory(scene);
+    this.members = new Members(scene, this.history.noteRestart);
     this.membership = new Membership(scene, this.members);
     const { members, model, allKeys, isKnown } = this;
     this.requester = new Requester(scene, members, model, watches, allKeys, this);
@@ -141,12 +136,11 @@ class Case {
     scene.lines.push(describeCluster(plan.cluster));
     for (const name of featuresOfCluster(plan.cluster)) scene.used.add(name);
     try {
-      await using contention = this.requester.contention;
+      await using _contention = this.requester.contention;
       await this.begin();
       while (this.stepCount < plan.steps.length) await this.runGroup();
       await scene.observer?.beforeStep(this.stepCount, scene);
-      await this.faultSteps.recover({ f: 'recover' });
-      await contention.finish();
+      await this.calmDown();
       await this.checkAll();
       this.assertNoDeviation();
     } catch (error) {
@@ -161,7 +155,7 @@ class Case {
       events: sum(watches.all.map(({ events }) => events.length)),
       notifications: sum(watches.all.map(({ marks }) => marks.length)),
     };
-    const isLost = !model.isOn && !plan.steps.some((step) => isOpaque(step) || 'clients' in step);
+    const isLost = (!model.isOn || model.adoptedAt > 0) && !plan.steps.some(endsModel);
     const { unsupported, shortfall = isLost ? 'the model lost track of the store' : undefined } =
       requester;
     const { lines, used } = scene;
@@ -201,9 +195,10 @@ class Case {
     const reply = await scene.send(0, op.range(client.healthKey), scene.patienceMs);
     if (reply.type !== 'served') throw new Error(`the first read failed: ${reply.error}`);
     scene.sender.startAt(reply.revision);
+    this.model.retention.note(performance.now(), 1);
     for (const member of this.options.isLive ? [] : this.members.serving)
       this.requester.steadyMembers.add(member);
-    new RequestLog().observe(client, this.recorder, scene.names);
+    this.history.begin();
   }
 
   /** Runs the next step, and those that overlap it. */
@@ -215,6 +210,7 @@ class Case {
     const features = group.flatMap(featuresOfStep);
     for (const name of features)
       if (name !== 'concurrency' || group.length > 1) scene.used.add(name);
+    if (group.every((step) => isRequest(step) && !endsModel(step))) await this.resumeModel();
     const requests: Addressed[] = [];
     for (const step of group) if (isRequest(step)) requests.push(await requester.prepare(step));
     const other = group.find((step): step is ClusterStep => !isRequest(step));
@@ -235,6 +231,31 @@ class Case {
     this.noteDeviations();
     if (this.options.needsEveryStep && requester.unsupported)
       throw new Error(requester.unsupported);
+  }
+
+  /** A situation says itself what it expects, and Kubernetes cannot read all state. */
+  private async resumeModel(): Promise<void> {
+    const { scene, members, model, requester, contents } = this;
+    const { isLive, isKubernetes, needsEveryStep } = this.options;
+    if (model.isOn || isLive || isKubernetes || needsEveryStep || scene.observer) return;
+    if (members.faults.size > 0 || requester.contention.isActive || requester.hasWrongState) return;
+    await this.asCheck(async () => {
+      await members.settle();
+      await adoptState(scene, members.serving, contents, model);
+    });
+  }
+
+  /** A plan that ends here shows such a failure in its final checks, so shrinking must run those. */
+  private async asCheck(check: () => Promise<void>): Promise<void> {
+    this.phase = 'checks';
+    await check();
+    this.noteDeviations();
+    this.phase = 'steps';
+  }
+
+  private async calmDown(): Promise<void> {
+    await this.faultSteps.recover({ f: 'recover' });
+    await this.requester.contention.finish();
   }
 
   private request(addressed: Addressed): Promise<void> {
@@ -289,6 +310,9 @@ class Case {
         return watches.close(step.stream);
       case 'check':
         return scene.sleep(SETTLE_MS).then(() => this.checkWatches(true));
+      case 'compare':
+        await this.calmDown();
+        return this.asCheck(() => this.checkState());
       case 'until':
         return this.requester.until(step.key, step.isGone === true);
       case 'section':
@@ -327,19 +351,29 @@ class Case {
       await membership.expectRoles();
       for (const learner of members.withRole('learner')) await membership.promote(learner);
     }
-    for (const read of finalReads(scene, members, this.allKeys, this.requester.created))
-      if (this.model.isOn) await this.requester.sendAlone(read, true);
-    await this.checkWatches(!this.isDisturbed && !options.isLive && !scene.uses('auth', 'calls'));
+    await this.checkState();
     if (options.isLive) return this.revokeLeases();
-    await this.contents.assertAgreement(members.serving);
     await this.background.assertKept(members.serving[0]!);
-    this.checkRules();
+    this.history.check(this.model, this.isKnown);
     if (options.lastPhase === 'checks')
       return scene.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
     this.phase = 'probes';
+    // Only its revocation shows which keys a follower has attached to a lease.
+    if (members.serving.length > 1 && scene.uses('leases') && !options.isKubernetes) {
+      await this.revokeLeases();
+      await this.contents.assertAgreement(members.serving);
+    }
     await new Probes(scene, members, this.watches, options.limits).run();
     await this.bulkLeases.assertExpired(members.serving);
     scene.assertAlive();
+  }
+
+  private async checkState(): Promise<void> {
+    const { members, scene, options } = this;
+    for (const read of finalReads(scene, members, this.allKeys, this.requester.created))
+      if (this.model.isOn) await this.requester.sendAlone(read, true);
+    await this.checkWatches(!this.isDisturbed && !options.isLive && !scene.uses('auth', 'calls'));
+    if (!options.isLive) await this.contents.assertAgreement(members.serving);
   }
 
   private async checkWatches(isCalm: boolean): Promise<void> {
@@ -348,27 +382,15 @@ class Case {
     if (model.isOn) await checkWatches(scene, watches.all, model, isCalm, this.isKnown);
   }
 
-  private checkRules(): void {
-    const history = this.recorder.history();
-    const results = [
-      ...(this.model.isOn || this.scene.uses('tampering')
-        ? []
-        : [checkSingleKeys(history.operations)]),
-      ...(this.options.isKubernetes ? [] : judgeRules(history, { findsCauses: false })),
-    ];
-    for (const { check, rule, violation } of results) {
-      if (violation === undefined) continue;
-      const { kind = check, message: actual, expected = check.title, traits = [] } = violation;
-      const failure = { kind, symptom: `rule:${rule}`, actual, expected, traits } as const;
-      if (this.isKnown(failure)) continue;
-      this.scene.lines.push(...counterexampleOf(violation, '').lines);
-      throw new CaseFailure(failure);
-    }
-  }
-
   private async revokeLeases(): Promise<void> {
-    for (const lease of this.requester.created)
-      await this.scene.sendPlanned(0, { f: 'leaseRevoke', value: { lease } });
+    const { scene, members, requester, options } = this;
+    for (const lease of [...requester.created].filter(isLeaseId)) {
+      const reply = await scene.sendPlanned(members.serving[0]!, {
+        f: 'leaseRevoke',
+        value: { lease },
+      });
+      if (reply.type === 'served' && !options.isLive) scene.lines.push(`revoke lease ${lease}`);
+    }
   }
 
   private async endingOf(error: Error): Promise<Ending> {

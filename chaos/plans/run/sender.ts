@@ -1,4 +1,5 @@
 /** Sends the requests of a plan as their users, and sorts the outcomes by what they prove. */
+import type { Grant } from '../../../models/etcd/permissions';
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
@@ -7,6 +8,7 @@ import {
   LockService,
   MaintenanceService,
   type AlarmResponse,
+  type Permission,
   type ResponseHeader,
 } from '../../../src/api';
 import {
@@ -213,12 +215,7 @@ export class Sender {
         return call(AuthService.userGet, request.value, ({ roles }) => roles);
       case 'roleGet':
         return call(AuthService.roleGet, { role: request.value.name }, ({ perm }) =>
-          perm.map(({ permType, key, rangeEnd }) => {
-            const [from, end] = [key, rangeEnd].map((bytes) =>
-              namespace.fromStore.key!(toText(bytes)),
-            );
-            return nameOfGrant({ access: grantKinds[permType as 0], key: from!, end: end! });
-          }),
+          perm.map((one) => nameOfGrant(grantOf(one, namespace))),
         );
       case 'alarmRaise':
       case 'alarmDisarm':
@@ -310,6 +307,11 @@ export class Sender {
       revokePermission: () => call(AuthService.roleRevokePermission, { role, ...range }),
     }[change]();
   }
+}
+
+export function grantOf({ permType, key, rangeEnd }: Permission, { fromStore }: Namespace): Grant {
+  const keyOf = (bytes: Buffer): string => fromStore.key!(toText(bytes));
+  return { access: grantKinds[permType as 0], key: keyOf(key), end: keyOf(rangeEnd) };
 }
 
 /** Disarms the alarms of one type or of all, and lists all that were raised before. */

@@ -7,6 +7,7 @@ import { op, type RangeOutput } from '../../../src/history';
 import { dataFiles } from '../../faults/fileDamage';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
+import { LONG_TTL_SECONDS } from '../format/plan';
 import { CaseFailure } from './failure';
 import type { Members } from './members';
 import type { Requester } from './requester';
@@ -38,7 +39,7 @@ export async function assertAlterationNoticed(
   { serving }: Members,
   requester: Requester,
   member: number,
-  { corruptionChecks: checks, checksOften, compactsItself }: Limits,
+  { corruptionChecks: checks, checksOften, compactsItself, retainedMs }: Limits,
 ): Promise<void> {
   const read = await scene.sendPlanned(member, op.range(MARKED_KEY));
   if (read.type !== 'served' || (read.value as RangeOutput).kvs[0]?.value !== ALTERED) return;
@@ -58,7 +59,7 @@ export async function assertAlterationNoticed(
       actual: `${served}, with the hash of its peers`,
     });
   // A check compares only members that have compacted the same revision.
-  if (compactsItself) return;
+  if (compactsItself && retainedMs < LONG_TTL_SECONDS * 1_000) return;
   if (checks.includes('initial')) {
     const failure = missedBy('initial corruption check', 'it refuses to start');
     throw new CaseFailure({ ...failure, actual: served, needsRepeat: true });

@@ -49,6 +49,7 @@ export async function checkWatches(
 export function failureOfWatch(watch: Watch, model: Model): Failure | undefined {
   // The API does not define the events of a watch from a negative revision.
   if (watch.request.value.revision! < 0) return undefined;
+  if (model.adoptedAt > 0 && watch.start <= model.adoptedAt) return undefined;
   const failures = model.states.map((state) => new Comparison(state.kv, watch, model).failure());
   if (failures.includes(undefined)) return undefined;
   return failures.find((failure) => failure!.isTimeout) ?? failures[0];
@@ -95,6 +96,7 @@ function failureOfStream(watch: Watch, isCalm: boolean): Failure | undefined {
 class Comparison {
   private readonly due: readonly OracleEvent[];
   private readonly got: readonly OracleEvent[];
+  private readonly compactedMax: number;
 
   constructor(
     private readonly kv: NaiveModel,
@@ -103,6 +105,7 @@ class Comparison {
   ) {
     const { key, value } = watch.request;
     const { end = '', filters = [] } = value;
+    this.compactedMax = Math.max(kv.compacted, model.compactedMax(performance.now(), kv));
     this.due = kv.events
       .slice(Math.max(0, watch.start))
       .flat()
@@ -155,7 +158,7 @@ class Comparison {
       // The API does not say which value precedes the second change of a key in one revision.
       const isRepeated = kv.events[mod]!.filter((one) => one.kv.key === event.kv.key).length > 1;
       const before = watch.request.value.prevKv ? this.due[i]!.prevKv : undefined;
-      const mayBeGone = mod <= kv.compacted || this.model.options.limits.compactsItself;
+      const mayBeGone = mod <= this.compactedMax;
       if (isRepeated || (event.prevKv === undefined && mayBeGone)) continue;
       // Kubernetes does not read the previous value of a creation.
       if (before === undefined && this.model.options.isKubernetes) continue;
@@ -186,13 +189,13 @@ class Comparison {
   }
 
   private earlyEnd(): Failure | undefined {
-    const { kv, got, due } = this;
+    const { got, due } = this;
     const { cancellation, start, stream, isUnwatched } = this.watch;
     if (cancellation !== undefined) {
       const { compacted, reason } = cancellation;
-      const isPossible = compacted > start && compacted <= kv.compacted;
-      if (compacted !== 0 && (isPossible || this.model.options.limits.compactsItself))
-        return undefined;
+      if (compacted > start && compacted <= this.compactedMax) return undefined;
+      // Without a known retention, any compaction may have ended the watch.
+      if (compacted !== 0 && this.compactedMax === Infinity) return undefined;
       if (this.watch.request.value.mayEnd) return undefined;
       const cause = compacted === 0 ? reason : `compacted up to revision ${compacted}`;
       const failure = this.failed('stalled', `cancelled (${cause})`, 'it stays open');
@@ -229,6 +232,7 @@ class Comparison {
   private failed(kind: keyof typeof findingKinds, actual: string, expected: string): Failure {
     const symptom = `watch:${kind}` as const;
     const text = `${describePlanned(this.watch.request)}: ${actual}`;
-    return { kind: findingKinds[kind], symptom, actual: text, expected };
+    const doubt = this.model.adoptedAt > 0 && { needsRepeat: true };
+    return { kind: findingKinds[kind], symptom, actual: text, expected, ...doubt };
   }
 }

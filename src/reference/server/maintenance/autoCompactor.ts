@@ -6,7 +6,7 @@
  */
 import { KvError, type Command, type Revision } from '../../kv';
 import type { Runtime, Timer } from '../../../runtime/runtime';
-import { parseDuration } from '../config/duration';
+import { parseDuration } from '../../../basics/goDuration';
 import type { CommandOutcome } from '../../member/proposals';
 
 export type AutoCompaction =

@@ -1,0 +1,105 @@
+/**
+ * Starts the model again from the state that the members agree on, after steps that it could not
+ * follow. Nothing is written, so a plan does the same to the store with or without this.
+ */
+import type { AccessRules } from '../../../models/etcd/accessRules';
+import type { Grant } from '../../../models/etcd/permissions';
+import { NaiveModel } from '../../../models/oracle/naiveModel';
+import { rangeOfAllKeys } from '../../../models/oracle/requests';
+import { AuthService, MaintenanceService } from '../../../src/api';
+import type { RangeOutput } from '../../../src/history';
+import { isBulkLease, LONG_TTL_SECONDS } from '../format/plan';
+import { NoContents, type ContentsReader } from './contents';
+import type { Model } from './model';
+import type { Reply } from './reply';
+import type { Scene } from './scene';
+import { allAlarms, grantOf } from './sender';
+
+/** A request that its client has abandoned, such as a lock, may still write for a moment. */
+const LINGER_MS = 100;
+
+/** Leaves the model off if the store is in a state that the model cannot express. */
+export async function adoptState(
+  scene: Scene,
+  members: readonly number[],
+  contents: ContentsReader,
+  model: Model,
+): Promise<void> {
+  const member = members[0]!;
+  await scene.sleep(LINGER_MS);
+  await contents.assertAgreement(members);
+  try {
+    const { alarms } = valueOf(await scene.call(member, MaintenanceService.alarm, allAlarms));
+    if (alarms.length > 0) return;
+    // The leases come first, since one that is gone by then has taken its keys along.
+    const { ttls, untilMs } = await leasesAt(scene, member);
+    const rules = await rulesAt(scene, member);
+    const kv = await keysAt(scene, member);
+    if (performance.now() >= untilMs) return;
+    for (const lease of Object.keys(ttls)) kv.leases.add(lease);
+    model.adopt({ kv, rules, ttls, alarms: [], passwords: {} }, untilMs);
+  } catch (error) {
+    if (!(error instanceof NoContents)) throw error;
+  }
+}
+
+function valueOf<T>(reply: Reply<T>): T {
+  if (reply.type !== 'served') throw new NoContents();
+  return reply.value;
+}
+
+async function keysAt(scene: Scene, member: number): Promise<NaiveModel> {
+  const { prefix } = scene.sender;
+  // Raw calls write outside the prefix, where an open-ended range of the plan would see it.
+  const beyond = { ...rangeOfAllKeys, key: `${prefix.slice(0, -1)}0` };
+  if (prefix && valueOf(await scene.send(member, beyond)).kvs.length > 0) throw new NoContents();
+  const reply = await scene.sendPlanned(member, rangeOfAllKeys);
+  if (reply.type !== 'served') throw new NoContents();
+  const kv = new NaiveModel().copy(reply.revision);
+  kv.states.fill((reply.value as RangeOutput).kvs);
+  return kv;
+}
+
+/** Returns the TTL with which each lease was granted, and when the first of them may expire. */
+async function leasesAt(
+  scene: Scene,
+  member: number,
+): Promise<{ readonly ttls: Record<string, number>; readonly untilMs: number }> {
+  const ttls: Record<string, number> = {};
+  const startMs = performance.now();
+  let untilMs = Infinity;
+  const { leases } = valueOf(await scene.send(member, { f: 'leaseLeases', value: {} }));
+  for (const lease of leases.filter((id) => !isBulkLease(BigInt(id)))) {
+    const request = { f: 'leaseTimeToLive', value: { lease, keys: true } } as const;
+    const { ttlSeconds, grantedTtlSeconds = 0, keys } = valueOf(await scene.send(member, request));
+    if (keys?.some((key) => !key.startsWith(scene.sender.prefix))) throw new NoContents();
+    ttls[lease] = grantedTtlSeconds;
+    // A store may round the remaining time up. A new leader reports more than the granted TTL.
+    const leftMs = (Math.min(ttlSeconds, grantedTtlSeconds) - 1) * 1_000;
+    if (grantedTtlSeconds < LONG_TTL_SECONDS) untilMs = Math.min(untilMs, startMs + leftMs);
+  }
+  return { ttls, untilMs };
+}
+
+async function rulesAt(scene: Scene, member: number): Promise<AccessRules> {
+  const { authStatus, userList, userGet, roleList, roleGet } = AuthService;
+  const rolesByUser = new Map<string, readonly string[]>();
+  const grantsByRole = new Map<string, readonly Grant[]>();
+  const rules = { isEnabled: false, version: 0, rolesByUser, grantsByRole };
+  const list = await scene.call(member, userList, {});
+  if ('isUnsupported' in list) return rules;
+  for (const name of valueOf(list).users)
+    rolesByUser.set(name, valueOf(await scene.call(member, userGet, { name })).roles);
+  for (const role of valueOf(await scene.call(member, roleList, {})).roles) {
+    const { perm } = valueOf(await scene.call(member, roleGet, { role }));
+    grantsByRole.set(
+      role,
+      perm.map((one) => grantOf(one, scene.sender.namespace)),
+    );
+  }
+  const mayBeOn = scene.sender.logsIn;
+  return {
+    ...rules,
+    isEnabled: mayBeOn && valueOf(await scene.call(member, authStatus, {})).enabled,
+  };
+}
