@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { fittedOrReason } from '../format/fit';
-import { areExclusive } from '../format/flags';
+import { areExclusive, respelled } from '../format/flags';
 import { workOf } from '../format/limits';
 import { isRequest, LONG_TTL_SECONDS, SHORT_LEASE, type Plan, type Step } from '../format/plan';
 import { readPlan, SAVED_FOLDER } from '../format/planFile';
@@ -11,11 +11,11 @@ import { without } from '../format/shapes';
 import { plans, withClosing, type Scope } from './drawPlan';
 
 /** A larger plan would cost as much as several cases. */
-const workMax = { requests: 150, 'ms of waiting': 2_000 } as const;
+const workMax = { requests: 150, 'initial keys': 2_000, 'ms of waiting': 2_000 } as const;
 /** These steps need a tool or a second version. */
 const unusualSteps: readonly Step['f'][] = ['force', 'restore', 'upgrade', 'lock', 'campaign'];
 /** These steps expect a state that the drawn ones may change. */
-const expectations: readonly Step['f'][] = ['section', 'check', 'until'];
+const expectations: readonly Step['f'][] = ['section', 'check', 'compare', 'until'];
 
 /** The model lets only one lease expire. Streams with ids need expectations that it lacks. */
 function isBeyondModel(step: Step): boolean {
@@ -49,8 +49,12 @@ export function derivedPlans(
   const files = scope.isKubernetes
     ? []
     : readdirSync(SAVED_FOLDER).filter((name) => name.endsWith('.json'));
+  // A flag that no search draws may give up a guarantee that the drawn steps test.
+  const isDrawable = ({ cluster: { flags = [] } }: Plan): boolean =>
+    flags.every((flag) => respelled(flag, scope.flags));
   const sources = [files.sort().map((name) => readPlan(join(SAVED_FOLDER, name))), accepted]
-    .map((all) => all.filter(isUsable).map((plan) => fittedOrReason(plan, scope)))
+    .map((all) => all.filter(isUsable).filter(isDrawable))
+    .map((all) => all.map((plan) => fittedOrReason(plan, scope)))
     .map((all) => all.filter((plan) => typeof plan !== 'string'))
     .map((all) => all.filter(({ cluster }) => scope.features.has(cluster.members)))
     .filter((all) => all.length > 0)

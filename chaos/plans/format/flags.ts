@@ -72,12 +72,13 @@ export function nameOfFlag(flag: string): string {
   return flag.split(/[= ]/, 1)[0]!.replace('--experimental-', '--');
 }
 
+function gatesIn(flag: string): readonly string[] {
+  return (flag.startsWith('--feature-gates=') && flag.match(/\w+(?==(?:true|false))/g)) || [];
+}
+
 /** Returns what a flag sets. etcd rejects a setting that is given as a flag and as a gate. */
 function settingsOf(flag: string): readonly string[] {
-  const gates = flag.startsWith('--feature-gates=')
-    ? [...flag.matchAll(/(\w+)=(?:true|false)/g)]
-    : [];
-  const names = [nameOfFlag(flag), ...gates.map(([, name]) => name!)];
+  const names = [nameOfFlag(flag), ...gatesIn(flag)];
   return names.map((name) => name.toLowerCase().replaceAll(/enabled?|-/g, ''));
 }
 
@@ -124,7 +125,9 @@ export function settable(flag: string, helpTexts: readonly string[]): string | u
   const isSafe =
     /^--[a-z][a-z\d-]*=[\w.,=*+-]*$/.test(whole) &&
     !ownFlags.some((own) => own.test(nameOfFlag(flag)));
-  return isSafe ? spelled(whole, { helpTexts }) : undefined;
+  const gates = gatesIn(flag);
+  const hasGates = helpTexts.every((help) => gates.every((name) => help.includes(`${name}=`)));
+  return isSafe && hasGates ? spelled(whole, { helpTexts }) : undefined;
 }
 
 export function offeredFlags(choices: FlagChoices): OfferedFlags {

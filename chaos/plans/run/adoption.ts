@@ -18,32 +18,38 @@ import { allAlarms, grantOf } from './sender';
 /** A request that its client has abandoned, such as a lock, may still write for a moment. */
 const LINGER_MS = 100;
 
-/** Leaves the model off if the store is in a state that the model cannot express. */
+/** The store lacks a request that reads its state, or has keys outside those of the plan. */
+class Unfit extends NoContents {}
+
+/** Leaves the model off if it cannot express the state. Returns whether a later try is of use. */
 export async function adoptState(
   scene: Scene,
   members: readonly number[],
   contents: ContentsReader,
   model: Model,
-): Promise<void> {
+): Promise<boolean> {
   const member = members[0]!;
   await scene.sleep(LINGER_MS);
   await contents.assertAgreement(members);
   try {
     const { alarms } = valueOf(await scene.call(member, MaintenanceService.alarm, allAlarms));
-    if (alarms.length > 0) return;
+    if (alarms.length > 0) return true;
     // The leases come first, since one that is gone by then has taken its keys along.
     const { ttls, untilMs } = await leasesAt(scene, member);
     const rules = await rulesAt(scene, member);
     const kv = await keysAt(scene, member);
-    if (performance.now() >= untilMs) return;
+    if (performance.now() >= untilMs) return true;
     for (const lease of Object.keys(ttls)) kv.leases.add(lease);
     model.adopt({ kv, rules, ttls, alarms: [], passwords: {} }, untilMs);
+    return true;
   } catch (error) {
     if (!(error instanceof NoContents)) throw error;
+    return !(error instanceof Unfit);
   }
 }
 
 function valueOf<T>(reply: Reply<T>): T {
+  if ('isUnsupported' in reply) throw new Unfit();
   if (reply.type !== 'served') throw new NoContents();
   return reply.value;
 }
@@ -52,7 +58,7 @@ async function keysAt(scene: Scene, member: number): Promise<NaiveModel> {
   const { prefix } = scene.sender;
   // Raw calls write outside the prefix, where an open-ended range of the plan would see it.
   const beyond = { ...rangeOfAllKeys, key: `${prefix.slice(0, -1)}0` };
-  if (prefix && valueOf(await scene.send(member, beyond)).kvs.length > 0) throw new NoContents();
+  if (prefix && valueOf(await scene.send(member, beyond)).kvs.length > 0) throw new Unfit();
   const reply = await scene.sendPlanned(member, rangeOfAllKeys);
   if (reply.type !== 'served') throw new NoContents();
   const kv = new NaiveModel().copy(reply.revision);
@@ -72,7 +78,7 @@ async function leasesAt(
   for (const lease of leases.filter((id) => !isBulkLease(BigInt(id)))) {
     const request = { f: 'leaseTimeToLive', value: { lease, keys: true } } as const;
     const { ttlSeconds, grantedTtlSeconds = 0, keys } = valueOf(await scene.send(member, request));
-    if (keys?.some((key) => !key.startsWith(scene.sender.prefix))) throw new NoContents();
+    if (keys?.some((key) => !key.startsWith(scene.sender.prefix))) throw new Unfit();
     ttls[lease] = grantedTtlSeconds;
     // A store may round the remaining time up. A new leader reports more than the granted TTL.
     const leftMs = (Math.min(ttlSeconds, grantedTtlSeconds) - 1) * 1_000;

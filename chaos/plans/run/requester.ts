@@ -136,6 +136,8 @@ export class Requester {
       this.send(addressed, this.scene.patienceMs, false),
     );
     const all = await Promise.all(sending);
+    // A write that exceeds the quota may take effect, at a revision that no response gives.
+    if (all.some(({ reply }) => reply.type === 'full')) this.model.isOn = false;
     const revisionOf = ({ reply }: Sent): number => (reply.type === 'served' ? reply.revision : 0);
     for (const sent of all.sort((a, b) => revisionOf(a) - revisionOf(b)))
       await this.check([sent], true);

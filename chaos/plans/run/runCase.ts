@@ -92,6 +92,7 @@ class Case {
   private isDisturbed = false;
   private readonly history: CaseHistory;
   private readonly allKeys: RequestOf<'range'>;
+  private canAdopt = true;
   private stepCount = 0;
   private phase: Phase = 'steps';
   private lastChangeMs = 0;
@@ -238,10 +239,11 @@ class Case {
     const { scene, members, model, requester, contents } = this;
     const { isLive, isKubernetes, needsEveryStep } = this.options;
     if (model.isOn || isLive || isKubernetes || needsEveryStep || scene.observer) return;
-    if (members.faults.size > 0 || requester.contention.isActive || requester.hasWrongState) return;
+    if (!this.canAdopt || requester.hasWrongState) return;
+    if (members.faults.size > 0 || requester.contention.isActive) return;
     await this.asCheck(async () => {
       await members.settle();
-      await adoptState(scene, members.serving, contents, model);
+      this.canAdopt = await adoptState(scene, members.serving, contents, model);
     });
   }
 
@@ -358,11 +360,8 @@ class Case {
     if (options.lastPhase === 'checks')
       return scene.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
     this.phase = 'probes';
-    // Only its revocation shows which keys a follower has attached to a lease.
-    if (members.serving.length > 1 && scene.uses('leases') && !options.isKubernetes) {
-      await this.revokeLeases();
-      await this.contents.assertAgreement(members.serving);
-    }
+    if (members.serving.length > 1 && scene.uses('leases') && !options.isKubernetes)
+      await this.probeRevocation();
     await new Probes(scene, members, this.watches, options.limits).run();
     await this.bulkLeases.assertExpired(members.serving);
     scene.assertAlive();
@@ -380,6 +379,16 @@ class Case {
     const { scene, watches, model } = this;
     watches.read(true);
     if (model.isOn) await checkWatches(scene, watches.all, model, isCalm, this.isKnown);
+  }
+
+  /** Only its revocation shows which keys a follower has attached to a lease. */
+  private async probeRevocation(): Promise<void> {
+    await this.revokeLeases();
+    await this.contents.assertAgreement(this.members.serving).catch((error: Error) => {
+      if (!(error instanceof CaseFailure)) throw error;
+      const request = { f: 'leaseRevoke', value: { lease: '1' } } as const;
+      throw new CaseFailure({ ...error.failure, request }, error.sinceMs, error.correct);
+    });
   }
 
   private async revokeLeases(): Promise<void> {
@@ -426,6 +435,8 @@ class Case {
         await this.contents.assertAgreement(members.serving);
         await assertNoWriteMissing(scene, members, model, this.allKeys);
       }
+      // Unlike a mismatch with an adopted state, a violation of these rules proves itself.
+      if (model.adoptedAt > 0) this.history.check(model, this.isKnown);
       const { failure, sinceMs, correct, untilMs } = error;
       const kind = await kindOfMissedWrites(scene, model, failure);
       return kind && new CaseFailure({ ...failure, kind }, sinceMs, correct, untilMs);

@@ -109,3 +109,17 @@ describe('the fault of a step', () => {
     expect(await shrunkFault(losesPage)).toEqual({ f: 'power', state: 'append:log=2-2' });
   });
 });
+
+it('large amounts shrink to less than twice what the failure needs', async () => {
+  const plan = {
+    cluster: { members: 1, keys: 25_000 },
+    steps: [{ ...op.put('a', '1'), times: 900 }],
+  };
+  const fails = ({ cluster, steps }: typeof plan) => cluster.keys > 100 && steps[0]?.times > 30;
+  const shrunk = await shrinkPlan(
+    plan,
+    (one) => Promise.resolve(fails(one as typeof plan) ? one : undefined),
+    { sizes: [1] },
+  );
+  expect(shrunk).toMatchObject({ cluster: { keys: 125 }, steps: [{ times: 45 }] });
+});

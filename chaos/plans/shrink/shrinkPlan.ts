@@ -11,7 +11,7 @@ import { Shrinker, type Edit } from './shrinker';
 import { encode, without } from '../format/shapes';
 import { featuresOfStep } from '../format/traits';
 import { hasFault, isFault, isRequest, type Plan, type Step } from '../format/plan';
-import { simplerSteps, withoutOneOf, type StepLimits } from './simplerSteps';
+import { simplerSteps, withLessOf, withoutOneOf, type StepLimits } from './simplerSteps';
 
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */
 export type Attempt = (plan: Plan) => Promise<Plan | undefined>;
@@ -167,6 +167,9 @@ function smallerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] 
 }
 
 function simplerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] {
-  const clusters = withoutOneOf(plan.cluster, ['tls', 'keys', 'flags']);
+  const clusters = [
+    ...withoutOneOf(plan.cluster, ['tls', 'keys', 'flags']),
+    ...withLessOf(plan.cluster, ['keys']),
+  ];
   return [...smallerClusters(plan, sizes), ...clusters.map((cluster) => ({ ...plan, cluster }))];
 }

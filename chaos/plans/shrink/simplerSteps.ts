@@ -33,16 +33,20 @@ const optionalFields = [
 ];
 /** A transaction with at most this many operations is also replaced by each of them. */
 const ALONE_MAX = 6;
+/** Fewer repetitions than this would only make a race rarer. */
+const SMALL_AMOUNT = 20;
 
 export function simplerSteps(step: Step, { keepsRequests, unsynced }: StepLimits): readonly Step[] {
   const fault =
     'fault' in step && step.fault !== undefined ? simplerFaults(step.fault, unsynced) : [];
   const plainer = [
     ...withoutOneOf(step, optionalFields),
+    ...withLessOf(step, ['times', 'padding', 'count']),
     ...fault.map((one) => ({ ...step, fault: one }) as Step),
   ];
   if (step.f === 'stop' || step.f === 'power')
     return [...plainer, ...simplerFaults(step, unsynced)];
+  if (step.f === 'compare') return [{ f: 'recover' }];
   if (step.f === 'diverge')
     return simplerLists(step.valueSizes, () => []).map((valueSizes) => ({ ...step, valueSizes }));
   if (keepsRequests || !isRequest(step)) return plainer;
@@ -67,6 +71,15 @@ export function simplerSteps(step: Step, { keepsRequests, unsynced }: StepLimits
 
 export function withoutOneOf<T extends object>(object: T, fields: readonly string[]): readonly T[] {
   return fields.filter((field) => field in object).map((field) => without(object, field));
+}
+
+/** Returns the object with a tenth, or a half, of each large amount among these fields. */
+export function withLessOf<T extends object>(object: T, fields: readonly string[]): readonly T[] {
+  return Object.entries(object)
+    .filter(([field, amount]) => fields.includes(field) && amount > SMALL_AMOUNT)
+    .flatMap(([field, amount]) =>
+      [10, 2].map((divisor) => ({ ...object, [field]: Math.ceil(amount / divisor) })),
+    );
 }
 
 /** Returns a fault as a kill, without its call, with fewer messages, or with a smaller loss. */

@@ -43,6 +43,7 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   'range with revision below 0': ['range with revision'],
   range: [],
   recover: [],
+  compare: [],
   repeated: [],
   access: [],
   activity: [],

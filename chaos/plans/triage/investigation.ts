@@ -7,7 +7,7 @@ import type { Plan } from '../format/plan';
 import { encode, without } from '../format/shapes';
 import { featuresOfStep } from '../format/traits';
 import { shrinkPlan, type ShrinkLimits } from '../shrink/shrinkPlan';
-import { confirm, needsRepeat, proofFor, proofs, type Confirmation } from './confirmation';
+import { confirm, needsRepeat, proofFor, type Confirmation } from './confirmation';
 import { unfinished, type Counterexample, type Defect } from './defects';
 import { alwaysFails, noRuns, passesNeeded, withRun } from './rates';
 import { hasFailed } from './replay';
@@ -93,18 +93,11 @@ export class Investigation {
     [this.replays, this.isShrunk, this.passed, this.tried] = [noRuns, false, [], []];
   }
 
-  /** A busy machine cannot explain a failure that the other build, run beside it, never has. */
-  weigh(builds: Result['builds']): void {
-    this.builds = builds;
-    if (builds?.outcome === 'only') this.outcome = 'confirmed';
-  }
-
   /** If a failure `mayBeExcused` for not recurring, it gets far more runs to recur. */
   async confirm(mayBeExcused = false): Promise<Confirmation['outcome']> {
     const { found, options } = this;
     const { runs, logDirectory } = options;
-    const isProven = this.builds?.outcome === 'only';
-    const proof = isProven ? proofs.once : proofFor(found.failure, mayBeExcused);
+    const proof = proofFor(found.failure, mayBeExcused);
     const { outcome, replays } = await confirm(proof, async (rerun) => {
       const run = await (rerun === 'alone'
         ? runs.alone(found, { logDirectory })
@@ -113,7 +106,7 @@ export class Investigation {
       return hasFailed(run);
     });
     this.replays = replays;
-    if (needsRepeat(found.failure) && !isProven) this.outcome = outcome;
+    if (needsRepeat(found.failure)) this.outcome = outcome;
     // There is nothing to shrink in a plan that no longer fails.
     if (this.replays.runs > 0 && this.replays.failures === 0)
       this.found = { ...found, plan: without(found.plan, 'isUnfinished') };

@@ -61,7 +61,7 @@ it('a failure that the baseline has too costs two runs there, and no shrinking',
 
 it('a regression is announced before it is shrunk', async () => {
   const { found, runsAtNotice } = await compare(failsAt('compact'), failsAt(), [[put, compact]]);
-  expect([found, runsAtNotice]).toEqual([['only compact'], [7]]);
+  expect([found, runsAtNotice]).toEqual([['only compact'], [8]]);
 });
 
 it.each([

@@ -1,13 +1,13 @@
 /**
  * Asks the other build of a comparison about a failure, before any time goes to shrinking it. Both
- * builds get the same plan and the same question, so that neither is favoured. These runs are what
- * the user waits for, so the confirmation of a timeout does not hold them back.
+ * builds get the same plan and the same question, so that neither is favoured.
  */
 import type { BuildRuns } from '../../../models/check';
 import { isSevere } from '../../../models/check';
+import { beside } from '../../quiet';
 import { settleAll } from '../../wait';
 import type { Failure } from '../run/failure';
-import type { Recurrence } from './confirmation';
+import { needsRepeat, type Recurrence } from './confirmation';
 import type { Counterexample } from './defects';
 import { alwaysFails, chanceLimits, compareBuilds, noRuns, withRun } from './rates';
 import { hasFailed, replayOnce, type Runner } from './replay';
@@ -33,7 +33,9 @@ export async function failsOn(build: Runner, found: Counterexample): Promise<Rec
   const { plan, failure, phase } = found;
   const step = plan.steps.find((one) => one === failure.step);
   const sought = { symptom: failure.symptom, phase, step };
-  return hasFailed(await replayOnce(build, plan, sought));
+  const run = () => replayOnce(build, plan, sought);
+  // A failure that has proved itself need not wait while a mere timeout is confirmed.
+  return hasFailed(await (needsRepeat(failure) ? beside(run) : run()));
 }
 
 /** Returns which builds have a failure; undefined if a few runs do not decide that. */
@@ -58,5 +60,6 @@ export async function ask(
     if (outcome !== undefined) return { outcome, ...tallies };
     if (tallies.own.failures === 0 || tallies.other.runs === 0) break;
   }
-  return tallies.other.failures > 0 ? { outcome: 'both', ...tallies } : undefined;
+  const isReal = tallies.own.failures > 0 || !needsRepeat(found.failure);
+  return isReal && tallies.other.failures > 0 ? { outcome: 'both', ...tallies } : undefined;
 }

@@ -197,14 +197,12 @@ export class Triage {
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
     const old = register.sharedLike(failure);
-    if (other) work.weigh(await ask(work.found, { own, other }, old === undefined));
+    if (other) work.builds = await ask(work.found, { own, other }, old === undefined);
     if (this.isExcusedByBuild(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
     if (work.outcome === 'confirmed' && this.isAcceptedCrash(work.result))
       return register.add({ ...work.result, knownBy: 'name' }, source);
-    if (work.builds?.outcome === 'only' && comparison.outcome === 'new')
-      other!.onDifference(titleOf(failure));
     // Nothing but its symptom is known of a defect whose plan has never failed again.
     const race = this.stored.find(
       ({ shows }) => shows.runs > 0 && shows.failures === 0 && isSought(shows, failure),
@@ -219,6 +217,8 @@ export class Triage {
     // An old panic is a regression only if a new way to reach it is proven.
     if (failure.crash?.isPanic) work.builds ??= old?.builds;
     if (this.isExcusedByBuild(work, source)) return;
+    if (work.builds?.outcome === 'only' && comparison.outcome === 'new')
+      other!.onDifference(titleOf(failure));
     work.spend(this.options.budgetOf(failure));
     const mayShrink = recurs && plan.isUnfinished === true;
     if (mayShrink) await this.shrink(work);
