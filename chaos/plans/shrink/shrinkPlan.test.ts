@@ -115,7 +115,8 @@ it('large amounts shrink to less than twice what the failure needs', async () =>
     cluster: { members: 1, keys: 25_000 },
     steps: [{ ...op.put('a', '1'), times: 900 }],
   };
-  const fails = ({ cluster, steps }: typeof plan) => cluster.keys > 100 && steps[0]?.times > 30;
+  const fails = ({ cluster, steps }: typeof plan) =>
+    cluster.keys > 100 && steps.some(({ times }) => times > 30);
   const shrunk = await shrinkPlan(
     plan,
     (one) => Promise.resolve(fails(one as typeof plan) ? one : undefined),
