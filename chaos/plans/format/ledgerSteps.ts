@@ -13,6 +13,8 @@ export const ledgerShape = record(
     disk: oneOf(...diskModels, 'loop'),
     /** Whether one client also overwrites, deletes and uses leases. */
     hasChurn: flag,
+    /** Whether other keys are overwritten, deleted and compacted before and between the faults. */
+    hasPast: flag,
   },
 );
 

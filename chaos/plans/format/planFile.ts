@@ -197,6 +197,7 @@ const situation = record(
     runs: few,
     symptoms,
     evidence: listOf(oneOf('events', 'notifications', 'denied')),
+    event: oneOf('fragmented', 'leaderless'),
     ...each(['checksLeaks', 'hasProxyVariant', 'mayCompact'], flag),
   },
 );

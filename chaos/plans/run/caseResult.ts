@@ -44,6 +44,9 @@ export interface CaseResult {
     readonly keptKeys?: number;
     readonly events?: number;
     readonly notifications?: number;
+    /** The watches that got fragments, and those whose stream ended for lack of a leader. */
+    readonly fragmented?: number;
+    readonly leaderless?: number;
   };
 }
 

@@ -155,6 +155,7 @@ class Case {
       keptKeys: this.contents.keptKeyCount,
       events: sum(watches.all.map(({ events }) => events.length)),
       notifications: sum(watches.all.map(({ marks }) => marks.length)),
+      ...watches.counts,
     };
     const isLost = (!model.isOn || model.adoptedAt > 0) && !plan.steps.some(endsModel);
     const { unsupported, shortfall = isLost ? 'the model lost track of the store' : undefined } =

@@ -67,7 +67,7 @@ export class Scene {
     private readonly signal: AbortSignal,
     readonly patienceMs: number,
     readonly audit?: WireAudit,
-    readonly observer?: Observer,
+    readonly observer?: Omit<Observer, 'tap'>,
   ) {
     this.names = cluster.members().map(({ name }) => name);
   }

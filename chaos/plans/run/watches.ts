@@ -37,6 +37,7 @@ export interface Watch {
   isUnwatched?: boolean;
   /** Whether the last response announced a further fragment. */
   isIncomplete?: boolean;
+  wasFragmented?: boolean;
   /** The first revision whose events came in several responses that were no fragments. */
   splitRevision?: number;
 }
@@ -77,6 +78,13 @@ export class Watches implements Disposable {
     // A store may deny a watch whose token has expired, without naming that cause.
     const isValid = token === (await sender.validToken(user, member, REQUEST_MS));
     return isValid ? reply : { type: 'void', error: `${reply.error}, with an expired token` };
+  }
+
+  get counts(): Readonly<Record<'fragmented' | 'leaderless', number>> {
+    return {
+      fragmented: this.all.filter(({ wasFragmented }) => wasFragmented).length,
+      leaderless: this.all.filter(({ stream }) => stream.end?.error.includes('no leader')).length,
+    };
   }
 
   requestProgress(): void {
@@ -226,6 +234,7 @@ export class Watches implements Disposable {
       if (first && first === watch.events.at(-1)?.kv.mod && !watch.isIncomplete)
         watch.splitRevision ??= first;
       if (watchId === watch.id) watch.isIncomplete = response.fragment;
+      watch.wasFragmented ||= response.fragment;
       for (const { type, kv, prevKv } of events) {
         const pairs = { kv: fromWire.kv(kv!), prevKv: prevKv && fromWire.kv(prevKv) };
         watch.events.push({
