@@ -87,6 +87,18 @@ describe('the crash sweep', () => {
     ]);
   });
 
+  it('finds keys that a restart takes back to their state at a compaction', async () => {
+    const makeCluster = planted({
+      module: 'kv/stateMachine',
+      className: 'StateMachine',
+      method: 'startRange',
+      first: `if (wasKilled && given[0].key.includes('/past/'))
+        given[0] = { ...given[0], revision: this.compactedRevision };`,
+    });
+    const [found] = await results(crashes, { makeCluster, memberCount: 1, point: 'writes:kill' });
+    expect(found!.finding?.signature).toBe('crashes:lost:overwrite');
+  });
+
   const neverSyncs = {
     ...writesLate,
     first: 'return Object.assign(right.apply(this, given), { sync: setImmediate });',

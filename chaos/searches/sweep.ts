@@ -282,7 +282,10 @@ interface PeerSweep extends Pick<LongTest, 'promise' | 'needs' | 'seconds'> {
 
 /** Returns a sweep that needs a quorum. Its plans mostly wait, so it has three lanes. */
 export function peerSweep(sweep: PeerSweep): Scenario {
-  const clusterOf = (members = 3): ClusterPlan => ({ members, ledger: {} });
+  const clusterOf = (members = 3): ClusterPlan => ({
+    members,
+    ledger: { hasChurn: true, hasPast: true },
+  });
   const scenario = scenarioOf({
     ...sweep,
     skipReason: (target) => sweepSkipReason(target) ?? needsThreeMembers(target),

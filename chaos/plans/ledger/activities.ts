@@ -73,6 +73,9 @@ export async function leaveFollowerBehind(testbed: Testbed, victim: number): Pro
   const canCut = stage.cluster.capabilities.has('reset');
   await (canCut ? testbed.cutOff(victim) : stage.cluster.kill(name));
   const healthy = endpoints.find((endpoint) => endpoint !== victim)!;
+  await testbed.untilWrites(healthy);
+  // The follower learns of these deletions only by their absence from the snapshot.
+  await testbed.past?.extend(healthy);
   await inParallel(MISSED_WRITES, 20, () => testbed.untilWrites(healthy));
   if (!stage.isReference) {
     // etcd keeps 5,000 entries for its followers, but after a restart only those since a snapshot.

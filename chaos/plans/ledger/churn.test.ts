@@ -1,7 +1,8 @@
 import type { EtcdClient } from '../../../src/client';
 import { op, type EtcdRequest } from '../../../src/history';
 import { Random } from '../../random';
-import { Chain, type Read } from './churn';
+import type { Read } from '../../stage/writtenState';
+import { Chain } from './churn';
 
 const KEY = '/registry/churn/0/1';
 const LEASE = '7000000';

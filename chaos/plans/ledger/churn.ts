@@ -8,15 +8,10 @@
 import { findingKinds, findingOf } from '../../../models';
 import { listed, shortened } from '../../../src/basics/words';
 import { prefixEnd, type EtcdClient } from '../../../src/client';
-import {
-  leavesOf,
-  op,
-  type EtcdKeyValue,
-  type EtcdRequest,
-  type OutputOf,
-} from '../../../src/history';
+import { leavesOf, op, type EtcdKeyValue, type EtcdRequest } from '../../../src/history';
 import type { Random } from '../../random';
 import type { ProvenFinding } from '../../stage';
+import type { Read } from '../../stage/writtenState';
 
 const KEYS = 6;
 /** From a part of a page to several pages. */
@@ -32,10 +27,6 @@ interface Contents {
   readonly entries: readonly Entry[];
   readonly hasLease: boolean;
 }
-
-export type Read = <Request extends EtcdRequest>(
-  request: Request,
-) => Promise<OutputOf<Request['f']>>;
 
 function after(contents: Contents, request: EtcdRequest): Contents {
   let { entries, hasLease } = contents;

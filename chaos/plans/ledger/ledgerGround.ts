@@ -140,7 +140,7 @@ async function runOn(
   plan: Plan,
 ): Promise<Omit<CaseResult, 'phase' | 'lines' | 'used'>> {
   const { stage, ledger } = testbed;
-  const { disk, hasChurn: wantsChurn } = plan.cluster.ledger!;
+  const { disk, hasChurn: wantsChurn, hasPast } = plan.cluster.ledger!;
   const model = disk === 'posix' ? 'posix' : 'journal';
   ledger.beginRound();
   stage.restartTrace();
@@ -149,6 +149,7 @@ async function runOn(
     stage.note(`the cluster has passed ${counted(ledger.rounds.length - 2, 'other plan')}`);
   const countBefore = ledger.acknowledgedCount;
   const hasChurn = wantsChurn && !testbed.isForKubernetes ? await testbed.enableChurn() : undefined;
+  if (hasPast && hasChurn) await testbed.extendPast();
   const steps: Step[] = [];
   let outcome: StepOutcome = { defect: undefined };
   while (steps.length < plan.steps.length && outcome.defect === undefined) {

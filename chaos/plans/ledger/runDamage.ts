@@ -45,6 +45,7 @@ async function stopAndDamage(
   // The running member may delete the file first.
   const read = (file: string) => readFile(join(directory, file)).catch(() => undefined);
   const earlier = earlierFile === undefined ? undefined : await read(earlierFile);
+  await testbed.past?.extend(victim);
   await inParallel(WRITES, 20, (i) => testbed.untilWrites(i % endpoints.length));
   await cluster[random.pick(['kill', 'stop'] as const)](name);
   await testbed.untilWrites((victim + 1) % endpoints.length);

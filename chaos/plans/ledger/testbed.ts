@@ -9,11 +9,13 @@ import { wipeAll } from '../../faults/fileCallTrap';
 import { inOrder, resumePaused, startStopped } from '../../faults/healing';
 import { waitForService } from '../../service';
 import { inParallel, Undecided, type ProvenFinding, type Stage } from '../../stage';
+import type { Read } from '../../stage/writtenState';
 import { MachineLimit, type UnexpectedExit } from '../../target';
 import { crashExcerpt } from '../../targets/exitReason';
-import { Chain, type Read } from './churn';
+import { Chain } from './churn';
 import { findDiscrepancy, staleRead, type MemberRead } from './discrepancy';
 import { Ledger, rangeOfRound } from './ledger';
+import { Past } from './past';
 
 /** Data that is there before the first attempt, so that maintenance has something to work on. */
 const initialData = { count: 200, valueBytes: 1_000 };
@@ -39,6 +41,8 @@ class NoService extends Undecided {
 export type Expectation = (endpoint: number) => Promise<ProvenFinding | undefined>;
 
 export class Testbed {
+  /** Set by `extendPast`. */
+  past: Past | undefined;
   private isRetired = false;
   private isCut = false;
   /** How often the connection to each endpoint was replaced. */
@@ -77,6 +81,7 @@ export class Testbed {
     await wipeAll(this.stage.cluster);
     this.ledger.forget();
     this.chains = [];
+    this.past = undefined;
   }
 
   /** Makes one writer run a `Chain`, and returns true, if the store passes one without faults. */
@@ -93,6 +98,19 @@ export class Testbed {
       if (problem) return (this.hasChurn = false);
     }
     return (this.hasChurn = true);
+  }
+
+  /** Overwrites, deletes and compacts keys that every later check compares. */
+  async extendPast(): Promise<void> {
+    const { stage } = this;
+    const mayCompact = stage.cluster.capabilities.has('compaction');
+    this.past ??= new Past(
+      stage.connect({ isRecorded: false }),
+      stage.random.stream('past'),
+      mayCompact,
+    );
+    stage.note('a client overwrites and deletes keys, and compacts');
+    await this.past.extend(0);
   }
 
   /** Starts a writer for each entry of `endpoints`, and returns a function that stops them. */
@@ -186,12 +204,7 @@ export class Testbed {
         await inOrder(resumePaused, startStopped)(stage.cluster, names);
         for (const endpoint of endpoints) await this.untilWrites(endpoint);
         wrongData = await this.compare(rounds, endpoints);
-        const chainLoss = wrongData
-          ? undefined
-          : await this.checkChains(this.chains.slice(-2), endpoints);
-        // The ledger can say more exactly what kind of loss it is.
-        if (chainLoss)
-          wrongData = (await this.compare([...ledger.rounds.keys()], endpoints)) ?? chainLoss;
+
         for (const expectation of this.expectations.splice(0))
           for (const endpoint of endpoints) wrongData ??= await expectation(endpoint);
       }
@@ -212,10 +225,16 @@ export class Testbed {
     endpoints: readonly number[],
     limitMs?: number,
   ): Promise<ProvenFinding | undefined> {
+    const allRounds = [...this.ledger.rounds.keys()];
     const first = await this.compareOnce(rounds, endpoints, limitMs);
-    if (first === undefined) return undefined;
+    if (first === undefined) {
+      const changing = [...this.chains.slice(-2), ...(this.past ? [this.past] : [])];
+      const loss = await this.checkChains(changing, endpoints, limitMs);
+      // The ledger can say more exactly what kind of loss it is.
+      return loss && ((await this.compareOnce(allRounds, endpoints, limitMs)) ?? loss);
+    }
     await this.stage.sleep(FIRST_TIMEOUT_MS);
-    const second = await this.compareOnce([...this.ledger.rounds.keys()], endpoints, limitMs);
+    const second = await this.compareOnce(allRounds, endpoints, limitMs);
     if (second !== undefined) return second;
     const observed = `${first.finding.observed}; but a second read was correct`;
     return { ...first, finding: findingOf(findingKinds.impossible, { observed }) };
@@ -226,7 +245,7 @@ export class Testbed {
   }
 
   private async checkChains(
-    chains: readonly Chain[],
+    chains: readonly (Chain | Past)[],
     endpoints: readonly number[],
     limitMs?: number,
   ): Promise<ProvenFinding | undefined> {

@@ -86,7 +86,7 @@ function clustersOf(
   { methods }: Scope,
   { memberCount, disk = 'journal' }: RunSettings,
 ): readonly ClusterPlan[] {
-  const ledger = methods.includes('power') ? { disk, hasChurn: true } : {};
+  const ledger = { ...(methods.includes('power') && { disk }), hasChurn: true, hasPast: true };
   return [memberCount ?? 3, memberCount ?? 1].map((members) => ({ members, ledger }));
 }
 

@@ -42,6 +42,8 @@ async function disturb(context: Context, step: StepOf<'traffic'>): Promise<void>
   const stops = (['write', 'readNewest'] as const).map((request) =>
     ledger.startClients(endpoints, request, CLIENT_PAUSE_MS),
   );
+  // The outcome of these requests is unknown until it arrives, so nothing waits for them.
+  testbed.past?.extend(coin.pick(endpoints)).catch(() => undefined);
   await stage.sleep(ms).finally(() => stops.forEach((stop) => stop()));
   network.rule = () => 'pass';
   network.trigger = undefined;
