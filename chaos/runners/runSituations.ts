@@ -121,7 +121,8 @@ export class SituationJobs {
       return isRequired(test) ? [{ ...inconclusive(checkOf(test), {}, reason), notRun }] : [];
     });
     const notRun = options.situations.filter((one) => !history.has(one) && !isRequired(one));
-    if (notRun.length === 0) return { results, notes: [] };
+    const notes = unprovenNotes(results);
+    if (notRun.length === 0) return { results, notes };
     const isForTime = this.brokenReason === undefined && options.signal?.aborted !== true;
     const supported = await filterSupported(notRun, options);
     const reasonOf = (test: Situation): string => {
@@ -130,7 +131,7 @@ export class SituationJobs {
     };
     return {
       results: [...results, leftOutResult(notRun, reasonOf, supported)],
-      notes: isForTime ? leftOutNotes(supported) : [],
+      notes: [...notes, ...(isForTime ? leftOutNotes(supported) : [])],
     };
   }
 
@@ -296,6 +297,15 @@ function leftOutResult(
     supported.includes(group[0]!) ? entry : [],
   );
   return { ...skipped({ id: 'situations/left-out', title }, reasons.join('; '), summary), notRun };
+}
+
+/** A pass has a reason only if the target could not show the event of its test. */
+function unprovenNotes(results: readonly CheckResult[]): readonly string[] {
+  const unproven = results.filter(({ verdict, reason }) => verdict === 'ok' && reason);
+  return [...groupBy(unproven, ({ reason }) => reason)].map(([reason, group]) => {
+    const ids = group.map(({ id }) => id);
+    return `Passed with ${reason}: ${listed(ids, NAMES_MAX)}.`;
+  });
 }
 
 export function leftOutNotes(leftOut: readonly Situation[]): readonly string[] {

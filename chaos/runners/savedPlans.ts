@@ -21,18 +21,27 @@ import {
   unconfirmedVerdict,
   Unsupported,
   violation,
+  withoutProof,
   type ProvenFinding,
   type Stage,
   type TestContext,
   type TestVerdict,
 } from '../stage';
+import { withSnapshotProof } from '../stage/gauges/snapshotLog';
 import type { Cluster } from '../target';
 import type { TargetOptions } from '../targets/makeTarget';
 import { unlessAborted } from '../wait';
 import { limitsOf, offeredFlags, respelled } from '../plans/format/flags';
-import { isFault, type Label, type Plan, type SectionStep } from '../plans/format/plan';
+import {
+  isFault,
+  isRequest,
+  type Label,
+  type Plan,
+  type SectionStep,
+  type Step,
+} from '../plans/format/plan';
 import { planText, readPlan, SAVED_FOLDER } from '../plans/format/planFile';
-import { describePlanned } from '../plans/format/traits';
+import { describePlanned, featuresOfStep } from '../plans/format/traits';
 import type { Failure } from '../plans/run/failure';
 import { PATIENCE_MS, prefixFor } from '../plans/run/ground';
 import { toolFor } from '../plans/run/restoreTool';
@@ -53,6 +62,7 @@ import type { SituationFailure } from './situationRun';
 interface Header extends Omit<Situation, 'name' | 'run'> {
   readonly symptoms?: Readonly<Record<string, Label>>;
   readonly evidence?: readonly (keyof CaseResult['counts'])[];
+  readonly event?: keyof typeof optionalEvents;
   readonly checksLeaks?: boolean;
   readonly hasProxyVariant?: boolean;
   readonly mayCompact?: boolean;
@@ -62,6 +72,14 @@ type Saved = Header & Situation & { readonly isProxied: boolean };
 
 type SavedRun = CaseResult & { readonly outage: Outage | undefined };
 
+/** The events that a correct store need not cause, by the counts that prove them. */
+const optionalEvents = {
+  fragmented: 'a response was split into fragments',
+  leaderless: 'a stream ended because its member had no leader',
+};
+
+/** Where file calls cannot be seen, a kill waits this long for each call that it would skip. */
+const CALL_MS = 15;
 const PROXY_SUFFIX = ', through the gRPC proxy';
 /** The extra time to start the proxy, and to wait in vain for events that it withholds. */
 const PROXY_SECONDS = 6;
@@ -105,6 +123,8 @@ function optionsOf(plan: Plan): TargetOptions {
   const snapshotCount = Number(/--snapshot-count=(\d+)/.exec(flags.join())?.[1]);
   return {
     ...clusterOptionsFor(plan),
+    // Only a power failure needs the undo log, which slows every write.
+    ...(!plan.steps.flatMap(featuresOfStep).includes('power') && { disks: 'shared' }),
     flags: flags.filter((flag) => !PORTABLE_FLAG.test(flag)),
     ...(quotaBytes < Infinity && { quotaBytes }),
     ...(snapshotCount > 0 && { snapshotCount, catchUpEntries: 1 }),
@@ -122,14 +142,47 @@ function skipReasonOf(plan: Plan, target: Cluster): string | undefined {
   return missing && `the store has no flag ${missing}`;
 }
 
+/** Replaces a kill at a file call of a compaction with one that follows its start by a delay. */
+function withDelayedKill(step: Step): readonly Step[] {
+  if (step.f !== 'compact' || step.fault?.f !== 'kill') return [step];
+  return [
+    { f: 'compact', value: { revision: step.value.revision } },
+    { f: 'wait', ms: CALL_MS * (step.fault.skip ?? 0) },
+    { f: 'kill', member: 'all' },
+    // Without a step here, a read of the whole state would delay the kill.
+    { f: 'wait', ms: 0 },
+    { f: 'recover' },
+  ];
+}
+
+/** Qualifies a pass unless the events that the plan is about were observed. */
+function withProof(
+  verdict: TestVerdict,
+  { event }: Saved,
+  steps: readonly Step[],
+  { counts }: CaseResult,
+  { cluster, recorder }: Stage,
+): TestVerdict {
+  if (event && !counts[event]) return withoutProof(verdict, optionalEvents[event]);
+  const { operations } = recorder.history();
+  const isInterrupted = (step: Step): boolean =>
+    operations.some(({ f, outcome }) => f === step.f && outcome === 'info');
+  if (!steps.filter((step) => isRequest(step) && step.fault).every(isInterrupted))
+    return withoutProof(verdict, 'a fault interrupted the request');
+  return steps.some((step) => 'bySnapshot' in step) ? withSnapshotProof(verdict, cluster) : verdict;
+}
+
 /** Runs a plan. After a failure in a section with a kind, the later ones get a new cluster. */
 async function runSections(
   saved: Saved,
-  { cluster, steps: all }: Plan,
+  { cluster, steps: planned }: Plan,
   first: Stage,
   context: TestContext,
 ): Promise<TestVerdict> {
   const isKubernetes = !profiles[context.profile].usesFullApi;
+  const all = first.cluster.capabilities.has('fileCalls')
+    ? planned
+    : planned.flatMap(withDelayedKill);
   let section: SectionStep | undefined;
   const sectionOf = new Map(
     all.map((step) => [step, step.f === 'section' ? (section = step) : section]),
@@ -155,6 +208,7 @@ async function runSections(
     if (result === undefined) break;
     const { failure, stepCount, outage } = result;
     verdict = verdictWithoutFinding(saved, result);
+    verdict &&= withProof(verdict, saved, planned, result, stage);
     if (verdict !== undefined || failure === undefined) break;
     const { outcome, replays } = await confirmIn(failure, run);
     if (outcome !== 'confirmed') {
@@ -224,7 +278,11 @@ async function runOn(
   for (const step of plan.steps) if ('members' in step) toolFor(cluster, step);
   const limits = limitsOf([...(target.flagChoices?.().fixed ?? []), ...(plan.cluster.flags ?? [])]);
   let ignored: Failure | undefined;
-  const scene = new Scene(cluster, sender, signal, PATIENCE_MS + transferMsOf(plan));
+  const scene = new Scene(cluster, sender, signal, PATIENCE_MS + transferMsOf(plan), undefined, {
+    // The next step could overwrite what a restart has damaged.
+    beforeStep: async () => stage.restartCheck?.compare(),
+    around: (_step, _request, send) => send(),
+  });
   const result = await runCase(plan, scene, {
     limits: { ...limits, ...(saved.mayCompact && { compactsItself: true }) },
     isKubernetes,

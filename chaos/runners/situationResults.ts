@@ -53,7 +53,12 @@ export function situationResults(
     ...(judgement.verdict === 'ok' && judgement.counts),
   };
   const evidence = { seconds: secondsOf(runs), ...(Object.keys(counts).length > 0 && { counts }) };
-  if (judgement.verdict === 'ok') return [passed(check, evidence)];
+  if (judgement.verdict === 'ok') {
+    const { unproven } = judgement;
+    return [
+      { ...passed(check, evidence), ...(unproven && { reason: `no proof that ${unproven}` }) },
+    ];
+  }
   const reason = 'reason' in judgement ? judgement.reason : '';
   if (judgement.verdict === 'skipped') return [skipped(check, reason)];
   const prefix = passes.length > 0 ? `in ${unknowns.length} of ${runs.length} runs: ` : '';

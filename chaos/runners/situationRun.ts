@@ -70,12 +70,15 @@ export async function runSituation(
     const upgraded = pickUpgradedCount(new Random(`${seed}/${name}/versions`), cluster.memberCount);
     return options.makeCluster(dir, { upgraded, ...cluster });
   };
+  const keys = hasTag(situation, 'kubernetes') ? 'kubernetes' : 'all';
   const logs = new Map<UnexpectedExit, string>();
   const run = await runTest(withPostChecks(situation, logs), {
     ...options,
     seed,
     makeCluster,
     timeoutMs: TIMEOUT_MS,
+    // A search checks each of its attempts by itself.
+    comparedKeys: hasTag(situation, 'search') ? undefined : keys,
     directory: join(options.directory, `${name}-${attempt}`),
     onNotice: (text) => options.onNotice?.(`${name}: ${text}`),
   });
@@ -119,7 +122,7 @@ function pickUpgradedCount(random: Random, memberCount = 3): number {
 function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>): ClusterTest {
   const run: ClusterTest['run'] = async (stage, context) => {
     try {
-      const judgement = await situation.run(stage, context);
+      let judgement = await situation.run(stage, context);
       // A search has checked each of its attempts by itself, and knows how many it has made.
       if (hasTag(situation, 'search')) return judgement;
       // The runner of plans stops at an abort, so whatever it has found came before that.
@@ -129,6 +132,7 @@ function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>)
       stage.options.signal?.throwIfAborted();
       const worse = isFromPlan ? undefined : worseInHistory(situation, stage, judgement);
       if (worse !== undefined) return worse;
+      judgement = await stage.restartCheck!.after(judgement);
       if (judgement.verdict === 'unknown') return (await hangInScript(stage)) ?? judgement;
       if (judgement.verdict !== 'fail') return judgement;
       await pause(EXIT_NOTICE_MS, stage.signal);
@@ -139,9 +143,9 @@ function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>)
     } catch (error) {
       if (error instanceof Unsupported || stage.signal.aborted) throw error;
       await pause(EXIT_NOTICE_MS, stage.signal);
-      const hang = await hangInScript(stage);
-      if (hang === undefined) throw error;
-      return hang;
+      const cause = (await hangInScript(stage)) ?? (await stage.restartCheck?.firstFailure());
+      if (cause === undefined) throw error;
+      return cause;
     } finally {
       for (const exit of stage.unexpectedExits) logs.set(exit, logOf(stage, exit));
     }

@@ -11,5 +11,6 @@ export { clusterOptionsOf, isInProfile, notRunResult, runTest } from './runTest'
 export { stoppedResult, stopReasonOf } from './runTest';
 export type { TestRun, RunTestOptions } from './runTest';
 export { violation, hasTag, pass, suspiciousVerdict, unconfirmedVerdict, noVerdict } from './test';
+export { withoutProof } from './test';
 export type { MakeCluster, ProvenFinding } from './test';
 export type { FailVerdict, ClusterTest, TestVerdict, RunSettings, TestContext } from './test';

@@ -17,6 +17,7 @@ import { MemberCrash, Undecided, Unsupported } from './errors';
 import { disablingCrash } from './liveness';
 import { Recordings } from './recordings';
 import { RequestLog } from './requestLog';
+import type { ComparedKeys, RestartCheck } from './restartCheck';
 import { traceOf, describeSent, type TraceStep, type StepMark } from './trace';
 
 export interface StageOptions {
@@ -35,6 +36,8 @@ export interface StageOptions {
   readonly checkLimitMs?: number | undefined;
   /** When the run must have ended, on the clock of `performance`. It shortens that limit. */
   readonly deadlineMs?: number | undefined;
+  /** The keys that a restarted member must have as they were written. Default: no comparison. */
+  readonly comparedKeys?: ComparedKeys | undefined;
   /** `doneShare` is the share of the test's work that is done, if the test can tell. */
   readonly onProgress?: ((text: string, doneShare?: number) => void) | undefined;
   /** Called at once when a member exits unexpectedly. */
@@ -73,6 +76,8 @@ export class Session {
   readonly recordings: Recordings;
   /** Member names by the member id in responses; empty for stores without ids. */
   readonly memberNames = new Map<bigint, string>();
+  /** Set if the options have `comparedKeys`. */
+  restartCheck: RestartCheck | undefined;
   protected readonly closing = new AbortController();
   protected readonly connections: EtcdClient[] = [];
   private readonly actions: TraceStep[] = [];
@@ -133,6 +138,7 @@ export class Session {
     const client = clientOf(this.cluster, { timeoutMs });
     if (isRecorded)
       signal.addEventListener('abort', this.requests.observe(client, this.recorder, this.names));
+    this.restartCheck?.written.observe(client);
     this.connections.push(client);
     return client;
   }
@@ -270,6 +276,7 @@ export class Session {
   /** Like `note`, for a fault that the test injects by itself. A long trace still shows it. */
   noteFault(text: string, action?: TraceStep['action']): void {
     this.actions.push({ time: this.recordings.clock(), text, isFault: true, action });
+    if (action?.method === 'start') this.restartCheck?.due.add(action.subject);
     this.recordings.faultMoment = this.recordings.clock();
   }
 

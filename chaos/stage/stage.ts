@@ -36,6 +36,7 @@ import {
   memoryGrowth,
   type MemoryOptions,
 } from './memory';
+import { RestartCheck } from './restartCheck';
 import { checkSameState } from './sameState';
 import { Session, type StageOptions } from './session';
 import { StageFaults } from './stageFaults';
@@ -72,6 +73,7 @@ export class Stage extends Session implements AsyncDisposable {
     this.faults = new StageFaults(this, running);
     this.writer = new Writer(this, () => this.faults.faultedMembers);
     this.absences = new Absences(this);
+    this.restartCheck = options.comparedKeys && new RestartCheck(this, options.comparedKeys);
     this.sampler = new MemorySampler(this);
   }
 
@@ -131,6 +133,8 @@ export class Stage extends Session implements AsyncDisposable {
   /** Stops or kills these members at the same time, and restarts each with its data. */
   async restart(members: readonly string[], how: 'stop' | 'kill' = 'stop'): Promise<void> {
     const { cluster } = this;
+    // This restart could repair what the previous one has damaged.
+    await this.restartCheck?.compare(members);
     await Promise.all(members.map((name) => cluster[how](name).then(() => cluster.start(name))));
   }
 

@@ -139,7 +139,12 @@ export interface FailVerdict extends FailDetails {
 }
 
 export type TestVerdict =
-  | { readonly verdict: 'ok'; readonly counts: Readonly<Record<string, number>> }
+  | {
+      readonly verdict: 'ok';
+      readonly counts: Readonly<Record<string, number>>;
+      /** The event that the target could not show. It completes "no proof that". */
+      readonly unproven?: string;
+    }
   | FailVerdict
   | {
       readonly verdict: 'unknown';
@@ -154,6 +159,19 @@ export function pass(counts: Readonly<Record<string, number>>): TestVerdict {
   const zeroCount = Object.keys(counts).find((name) => !(counts[name]! > 0));
   if (zeroCount === undefined) return { verdict: 'ok', counts };
   return noVerdict(`too little evidence for a verdict: the run counted no ${zeroCount}`);
+}
+
+/**
+ * Qualifies a pass whose event was not observed. It is inconclusive if the target would have shown
+ * the event. Otherwise no rerun could do better, so it stands, and the report says what it lacks.
+ */
+export function withoutProof(
+  verdict: TestVerdict,
+  event: string,
+  isObservable = false,
+): TestVerdict {
+  if (verdict.verdict !== 'ok') return verdict;
+  return isObservable ? noVerdict(`no proof that ${event}`) : { ...verdict, unproven: event };
 }
 
 export function violation(

@@ -48,9 +48,11 @@ export const listWithoutDatabase: Situation = {
     await stage.done(client.range(everyPod));
     const listMs = performance.now() - startMs;
     let answered = 0;
+    let resets = 0;
     for (let round = 0; round < LIST_ROUNDS; round += 1) {
       const listing = client.range(everyPod, { endpoint: round % names.length });
-      await stage.sleep(listMs * random.fraction());
+      const early = await Promise.race([listing, stage.sleep(listMs * random.fraction())]);
+      if (early === undefined) resets += 1;
       for (const { name } of companions.list()) companions.breakConnections(name);
       const outcome = await listing;
       if (outcome.type !== 'ok') continue;
@@ -59,7 +61,7 @@ export const listWithoutDatabase: Situation = {
       if (length === count) continue;
       return violation(`${length} objects`, `${count} objects, or an error`, { step: outcome });
     }
-    return pass({ lists: LIST_ROUNDS, answered });
+    return pass({ lists: LIST_ROUNDS, answered, 'resets during a list': resets });
   },
 };
 

@@ -12,7 +12,7 @@ import { behindGrpcProxy } from '../targets/grpcProxy';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { situations } from '.';
 import { runSituation } from '../runners/situationRun';
-import { plantedDefects, type Plant } from './testing/plantedDefects';
+import { plantedDefects, undoesLastChange, type Plant } from './testing/plantedDefects';
 import { nodeArgvFor } from './testing/plants';
 import { releasedBugs, type ReleasedBug } from './testing/releasedBugs';
 
@@ -120,6 +120,18 @@ for (const [name, plant] of Object.entries(plantedDefects)) {
     LIMIT_MS,
   );
 }
+
+it(
+  'a situation that measures time notices a deleted key that comes back',
+  async () => {
+    const name = 'start-up-after-a-long-history';
+    const [finding] = await expectFindings(name, planted(name, undoesLastChange), [
+      'changed-by-restart',
+    ]);
+    expect(finding!.expected).toContain('it was deleted');
+  },
+  LIMIT_MS,
+);
 
 if (runsAll) {
   check.each(Object.entries(releasedBugs))(

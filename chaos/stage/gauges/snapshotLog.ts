@@ -2,6 +2,7 @@
 
 import type { RunningCluster } from '../../target';
 import { wholeLog } from '../../targets/logFiles';
+import { withoutProof, type TestVerdict } from '../test';
 
 const installLines = [
   /"msg":"applied snapshot"/, // etcd with the zap logger
@@ -13,4 +14,18 @@ const installLines = [
 export function snapshotsInstalled(cluster: RunningCluster, name: string): number | undefined {
   const text = wholeLog(cluster.log(name));
   return text?.split('\n').filter((line) => installLines.some((regex) => regex.test(line))).length;
+}
+
+/** etcd logs an install only at this level, in either of its formats. */
+const INFO_LINE = /"level":"info","ts":"[^"]+","caller":"etcdserver\/| I \| etcdserver/;
+
+/** Qualifies a pass unless some member has logged that it installed a snapshot. */
+export function withSnapshotProof(verdict: TestVerdict, cluster: RunningCluster): TestVerdict {
+  const names = cluster.members().map(({ name }) => name);
+  if (names.some((name) => snapshotsInstalled(cluster, name))) return verdict;
+  const isReference = cluster.description.target === 'reference';
+  const wouldLog = names
+    .map((name) => wholeLog(cluster.log(name)))
+    .every((log) => log && (isReference || INFO_LINE.test(log)));
+  return withoutProof(verdict, 'a member installed a snapshot', wouldLog);
 }

@@ -2,14 +2,22 @@
  * Tests in which a disruption hits a member during a long operation, such as a kill during a
  * compaction. Each combination is a separate test, so the report lists those that ran. All end with
  * one check: every member has all acknowledged writes, even after the disrupted one restarts.
+ *
+ * The member is held at one of the operation's file calls until the disruption is under way. Where
+ * that is impossible, the disruption follows a delay, and a pass says that it has no proof.
  */
 import { findingKinds } from '../../../models';
 import { isUnsupported, type RequestOutcome } from '../../../src/client';
-import { noVerdict, Unsupported, type TestVerdict, type Stage } from '../../stage';
+import { FileCallTrap } from '../../faults/fileCallTrap';
+import type { FileCall } from '../../intercepted';
+import { Undecided, Unsupported, withoutProof, type TestVerdict, type Stage } from '../../stage';
+import { withSnapshotProof } from '../../stage/gauges/snapshotLog';
 import { shortLog, type TargetOptions } from '../../targets/makeTarget';
+import { pauseResponsively } from '../../wait';
 import { fillKeys } from '../filling';
 import type { Situation } from '../../runners/situation';
 import { leaveBehind, nonLeaders, untilServes } from '../snapshots/leftBehind';
+import { createsFile, isLogCall, Phases } from './phases';
 import { checkReplicasAgree } from './replicasAgree';
 
 interface Action extends Pick<Situation, 'needs'> {
@@ -21,16 +29,24 @@ interface Action extends Pick<Situation, 'needs'> {
 interface LongOperation extends Action {
   /** The least number of large keys in the store. Default 80. */
   readonly keysMin?: number;
+  /** The file call with which it begins, and about how many phases follow. Default: it has none. */
+  readonly calls?: { readonly first: (call: FileCall) => boolean; readonly phases: number };
+  /** Set if it has no file of its own. A store may then write its result after the response. */
+  readonly isInPlace?: true;
   /**
    * Puts the member into the state that the operation needs. Returns a revision that the member
    * reaches only through the operation.
    */
   prepare?(stage: Stage, target: number): Promise<number>;
   /** Runs the operation to completion. If it is a single request, resolves with its outcome. */
-  run(stage: Stage, target: number): Promise<RequestOutcome<unknown> | void>;
+  run(stage: Stage, target: number, onChunk: () => void): Promise<RequestOutcome<unknown> | void>;
 }
 
 interface Disruption extends Action {
+  /** Set if it goes on until the operation ends, and so starts at the first phase. */
+  readonly isRepeated?: true;
+  /** The request that must have succeeded, as a history names it. */
+  readonly request?: string;
   /** Injects the disruption and heals it. `isOver` returns whether the operation has ended. */
   run(
     stage: Stage,
@@ -44,6 +60,12 @@ const CATCH_UP_LIMIT_MS = 20_000;
 const RETRY_MS = 300;
 const KEYS_MIN_DEFAULT = 80;
 const DELAY_MS_PER_KEY = 0.25;
+/** A request may need the held call, which therefore proceeds after this time at the latest. */
+const HOLD_MS = 200;
+/** Longer than the interval at which etcd commits earlier writes. */
+const QUIET_MS = 150;
+/** How long after its response a store may begin to write the result of an operation. */
+const LINGER_MS = 2_000;
 const concurrentKeys = { prefix: 'meanwhile', count: 500 };
 
 async function newestRevision(stage: Stage, endpoint: number): Promise<number> {
@@ -66,22 +88,31 @@ function defragment(stage: Stage, endpoint: number): Promise<RequestOutcome<unkn
 }
 
 const operations = {
-  compaction: { description: 'a compaction runs', needs: ['compaction'], run: compactAll },
+  compaction: {
+    description: 'a compaction runs',
+    needs: ['compaction'],
+    calls: { first: isLogCall, phases: 12 },
+    isInPlace: true,
+    run: compactAll,
+  },
   defragmentation: {
     description: 'a defragmentation runs',
     needs: ['defragment'],
+    calls: { first: createsFile, phases: 16 },
     run: defragment,
   },
   saving: {
     description: 'a client saves a snapshot',
     needs: [],
-    run: (stage, endpoint) => stage.client.snapshot({ endpoint, timeoutMs: TIMEOUT_MS }),
+    run: (stage, endpoint, onChunk) =>
+      stage.client.snapshot({ endpoint, timeoutMs: TIMEOUT_MS }, onChunk),
   },
   snapshot: {
     description: 'a snapshot arrives',
     needs: ['partition', 'reset', 'stop', 'leader'],
     clusterOptions: shortLog,
     keysMin: 200,
+    calls: { first: createsFile, phases: 10 },
     prepare: leaveBehind,
     run: async (stage, target) => {
       const others = [...stage.names.keys()].filter((endpoint) => endpoint !== target);
@@ -111,6 +142,8 @@ const disruptions = {
   },
   defragment: {
     description: 'the member is defragmented',
+    request: 'Maintenance.Defragment',
+    isRepeated: true,
     needs: ['defragment'],
     run: async (stage, target, isOver) => {
       // Do not defragment again after the operation ends: that would hide a corrupted file.
@@ -123,11 +156,13 @@ const disruptions = {
   },
   compact: {
     description: 'old revisions are compacted',
+    request: 'compact',
     needs: ['compaction'],
     run: (stage, target) => compactAll(stage, (target + 1) % stage.names.length),
   },
   truncate: {
     description: 'the log is truncated',
+    isRepeated: true,
     needs: [],
     clusterOptions: shortLog,
     run: async (stage, target, isOver) => {
@@ -166,44 +201,120 @@ function situationOf(operation: OperationName, disruption: DisruptionName): Situ
     clusterOptions: {
       ...(first.clusterOptions ?? second.clusterOptions),
       ...(!first.needs.includes('partition') && { partitions: false }),
+      fileCalls: first.calls !== undefined,
     },
     seconds: operation === 'snapshot' ? 20 : 14,
     run: (stage) => runPair(stage, first, second),
   };
 }
 
-async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Promise<TestVerdict> {
-  const { names, random } = stage;
-  const target = random.pick(await nonLeaders(stage));
-  const healthyMember = (target + 1) % names.length;
-  // These keys make the operation outlast the delay before the disruption.
-  const keysMin = work.keysMin ?? KEYS_MIN_DEFAULT;
-  const count = keysMin + random.integer(keysMin / 2);
-  // Write the keys twice, so that there are old revisions to compact.
-  for (let i = 0; i < 2; i += 1) {
-    await fillKeys(stage, { prefix: 'big', count, valueBytes: 50_000, endpoint: healthyMember });
-  }
+interface Pair {
+  readonly stage: Stage;
+  readonly work: LongOperation;
+  readonly fault: Disruption;
+  readonly target: number;
+}
+
+/** Writes large keys twice, so that the operation takes a while, and has old revisions to drop. */
+async function fill({ stage, work, target }: Pair, isHeld: boolean): Promise<void> {
+  const { keysMin = KEYS_MIN_DEFAULT } = work;
+  const count = keysMin + stage.random.integer(keysMin / 2);
+  const endpoint = (target + 1) % stage.names.length;
+  const valueBytes = isHeld ? 20_000 : 50_000;
+  for (let i = 0; i < 2; i += 1)
+    await fillKeys(stage, { prefix: 'big', count, valueBytes, endpoint });
+  await untilServes(stage, target);
+  if (work.isInPlace) await stage.sleep(QUIET_MS);
+}
+
+/**
+ * Runs the operation, and disrupts it at a phase, counted from 1. With 0, that happens at its first
+ * chunk or after a delay. If the operation ends before that, returns how many phases it had.
+ */
+async function overlap(pair: Pair, phase: number): Promise<number | undefined> {
+  const { stage, work, fault, target } = pair;
+  const { cluster, names, random } = stage;
+  await fill(pair, phase > 0);
   const goal = await work.prepare?.(stage, target);
   let hasEnded = false;
-  const working = work.run(stage, target).finally(() => (hasEnded = true));
   // The member is asked directly, because the operation notices its own end a little late.
   const isOver = async (): Promise<boolean> =>
     hasEnded || (goal !== undefined && (await hasRevision(stage, target, goal).catch(() => false)));
-  const writing = fillKeys(stage, { ...concurrentKeys, endpoint: healthyMember });
-  const disrupting = stage
-    .sleep(random.integer(keysMin * DELAY_MS_PER_KEY))
-    .then(() => fault.run(stage, target, isOver));
+  const write = () => fillKeys(stage, { ...concurrentKeys, endpoint: (target + 1) % names.length });
+
+  let begin!: () => void;
+  const begun = new Promise<true>((resolve) => (begin = () => resolve(true)));
+  const phases = phase > 0 ? new Phases(work.calls!.first) : undefined;
+  const trap =
+    phases &&
+    new FileCallTrap(cluster, names[target]!, {
+      fault: 'hold',
+      delayMs: Infinity,
+      at: (call) => phases.add(call) && (phases.count === phase || hasEnded),
+      onHit: ({ call, file }) => {
+        stage.note(`${names[target]} is held at a call to ${call} ${file}`);
+        begin();
+      },
+    });
+  const working = work.run(stage, target, begin).finally(() => (hasEnded = true));
+  const disrupt = async (): Promise<RequestOutcome<unknown> | void | 'missed'> => {
+    const { calls, keysMin = KEYS_MIN_DEFAULT } = work;
+    const ended = () =>
+      working.then(() => work.isInPlace && pauseResponsively(LINGER_MS, stage.signal));
+    if (calls && !trap) await stage.sleep(random.integer(keysMin * DELAY_MS_PER_KEY));
+    else if ((await Promise.race([begun, ended()])) !== true) return 'missed';
+    const disrupting = Promise.all([fault.run(stage, target, isOver), work.isInPlace && write()]);
+    await Promise.race([disrupting, stage.sleep(HOLD_MS)]);
+    await trap?.remove();
+    return (await disrupting)[0];
+  };
   // All three are awaited together, so that an early failure of one is not an unhandled rejection.
-  const [workOutcome, faultOutcome] = await Promise.all([working, disrupting, writing]);
-  for (const outcome of [workOutcome, faultOutcome]) {
-    if (outcome?.type !== 'fail' || outcome.code === 'unavailable') continue;
-    if (isUnsupported(outcome)) throw new Unsupported(outcome.error);
-    return noVerdict(`the store rejected an operation of the test: ${outcome.error}`);
+  // The calls of other writes would look like those of an operation in place.
+  const [workOutcome, faultOutcome] = await Promise.all([
+    working,
+    disrupt().finally(() => trap?.remove()),
+    work.isInPlace ?? write(),
+  ]);
+  assertAccepted(workOutcome);
+  if (faultOutcome === 'missed') return phases?.count ?? 0;
+  assertAccepted(faultOutcome);
+  return undefined;
+}
+
+function assertAccepted(outcome: RequestOutcome<unknown> | void): void {
+  if (outcome?.type !== 'fail' || outcome.code === 'unavailable') return;
+  if (isUnsupported(outcome)) throw new Unsupported(outcome.error);
+  throw new Undecided(`the store rejected an operation of the test: ${outcome.error}`);
+}
+
+async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Promise<TestVerdict> {
+  const { cluster, names, random } = stage;
+  const target = random.pick(await nonLeaders(stage));
+  const phaseAmong = (count = 0): number =>
+    count && (fault.isRepeated ? 1 : 1 + random.integer(count));
+  let phase = cluster.capabilities.has('fileCalls') ? phaseAmong(work.calls?.phases) : 0;
+  // A store may have fewer phases, or none that can be seen. Each miss leads to an earlier one.
+  for (;;) {
+    const count = await overlap({ stage, work, fault, target }, phase);
+    if (count === undefined) break;
+    if (phase === 0) throw new Undecided('the operation ended before the disruption');
+    phase = phaseAmong(Math.min(count, phase - 1));
   }
   await stage.untilHealed();
   await stage.restart([names[target]!]);
   await untilServes(stage, target);
-  return checkReplicasAgree(stage, target, concurrentKeys);
+  const verdict = await checkReplicasAgree(stage, target, concurrentKeys);
+  if (work.calls && phase === 0)
+    return withoutProof(
+      verdict,
+      'the disruption hit the operation, whose file calls cannot be seen',
+    );
+  const served = stage.recorder.history().operations.filter(({ outcome }) => outcome === 'ok');
+  if (fault.request && !served.some(({ f }) => f === fault.request))
+    return withoutProof(verdict, fault.description);
+  // A member that is killed during an install may finish it at its start, and not log that.
+  const logsInstall = work === operations.snapshot && fault !== disruptions.kill;
+  return logsInstall ? withSnapshotProof(verdict, cluster) : verdict;
 }
 
 export const pairSituations: readonly Situation[] = combinations.flatMap(([operation, all]) =>

@@ -28,7 +28,9 @@ const leaseExpires: Situation = {
     const { client } = stage;
     await stage.done(create(client, `${PREFIX}stays`, { value: '1' }));
     const ids: string[] = [];
+    let aliveUntilMs = 0;
     for (let i = 0; i < count; i += 1) {
+      aliveUntilMs = performance.now() + ttlSeconds * 1_000;
       const { lease } = withRequestedTtl(
         (await stage.done(client.leaseGrant({ ttlSeconds }))).value,
         ttlSeconds,
@@ -36,6 +38,7 @@ const leaseExpires: Situation = {
       await stage.done(create(client, `${PREFIX}leased-${i}`, { value: '1', lease }));
       ids.push(lease);
     }
+    if (performance.now() > aliveUntilMs) return noVerdict('the leases ended before the restart');
     await stage.restart(stage.names, 'kill');
     await stage.untilHealed();
     await untilServes(stage, 0);

@@ -50,6 +50,7 @@ const pausedLeader: Situation = {
     );
     const renewAt = (endpoint: number, lease: LeasedKey): Promise<void> =>
       renew(stage, lease, { endpoint, timeoutMs: 1_500 });
+    let takenOver = 0;
     for (let round = 0; round < rounds; round += 1) {
       const { leader, followers } = await stage.roles();
       const name = stage.names[leader]!;
@@ -59,12 +60,15 @@ const pausedLeader: Situation = {
       const pauseMs = ttlSeconds * 1_000 + (canCut ? -EARLY_MS : random.integer(1_500));
       const resumeMs = performance.now() + pauseMs;
       await Promise.all([cluster.pause(name), canCut && cutOff(stage, leader)]);
+      const oldEndMs = performance.now() + ttlSeconds * 1_000;
       await using renewers = new Background(stage, renewalPace, (i, turn) =>
         renewAt(followers[(i + turn) % followers.length]!, leases[i]!),
       );
       await stage.sleep(resumeMs - performance.now());
       await cluster.resume(name);
-      if (canCut) await stage.sleep(ISOLATED_MS).then(() => cluster.mendAll());
+      if (canCut) await stage.sleep(ISOLATED_MS);
+      takenOver += leases.filter(({ aliveUntilMs }) => aliveUntilMs > oldEndMs).length;
+      if (canCut) await cluster.mendAll();
       await stage.becomesTrue(canCut ? REVOKE_TIMEOUT_MS : 1_500, () => leases.some(isEarly));
       await renewers.stop();
       const expired = leases.find(isEarly);
@@ -72,7 +76,11 @@ const pausedLeader: Situation = {
       if (countAlive(leases) === 0)
         return noVerdict('no renewal succeeded while the leader was paused');
     }
-    return pass({ 'renewed leases': countAlive(leases), pauses: rounds });
+    return pass({
+      'renewed leases': countAlive(leases),
+      'renewals by a successor': takenOver,
+      pauses: rounds,
+    });
   },
 };
 

@@ -24,7 +24,6 @@ const RETRY_LIMIT_MS = 30_000;
 /** A transaction with this many reads of this many keys outlasts a revocation by far. */
 const SLOW_READ_COUNT = 50;
 const SLOW_KEY_COUNT = 1_000;
-const SLOW_HEAD_START_MS = 10;
 const SLOW_ROUNDS = 3;
 
 /** Tests renewals that race with a revocation; any later renewal must find the lease gone. */
@@ -100,12 +99,20 @@ async function revokeBehindSlowLeader(stage: Stage): Promise<void> {
     sortOrder: 'descend',
     sortTarget: 'value',
   });
-  const success = [op.put('slow', '1'), ...Array.from({ length: SLOW_READ_COUNT }, () => read)];
+  const reads = Array.from({ length: SLOW_READ_COUNT }, () => read);
   for (let round = 0; round < SLOW_ROUNDS; round += 1) {
     const { leader, followers } = await stage.roles();
     const { lease } = (await stage.retried(() => client.leaseGrant({ ttlSeconds: 60 }))).value;
-    const slow = client.txn({ success }, { endpoint: leader });
-    await stage.sleep(SLOW_HEAD_START_MS);
+    const key = `slow-${round}`;
+    let isCommitted = false;
+    const slow = client
+      .txn({ success: [op.put(key, '1'), ...reads] }, { endpoint: leader })
+      .finally(() => (isCommitted = true));
+    // Once the follower has the key, the revocation is sure to follow the transaction in the log.
+    while (!isCommitted) {
+      const seen = await client.range({ key, serializable: true }, { endpoint: followers[0]! });
+      isCommitted ||= seen.type !== 'ok' || seen.value.kvs.length > 0;
+    }
     await client.leaseRevoke(lease, { endpoint: followers[0]! });
     await client.leaseKeepAlive(lease, { endpoint: leader });
     await slow;

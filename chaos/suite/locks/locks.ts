@@ -41,6 +41,7 @@ const nowNs = (): number => performance.now() * 1e6;
 
 export class LockUser {
   readonly operations: Operation[] = [];
+  isHolding = false;
   /** Send time of the last successful renewal. */
   private renewedAt = 0;
 
@@ -63,6 +64,7 @@ export class LockUser {
     const renewalStop = new AbortController();
     const renewing = this.renew(turn, renewalStop.signal);
     const holder = await (name === LOCK_NAME ? this.lock(turn) : this.campaign(turn));
+    this.isHolding = holder !== undefined;
     if (holder !== undefined) await this.useLock(turn, holder);
     renewalStop.abort();
     await renewing;
@@ -134,6 +136,7 @@ export class LockUser {
       if (written.type !== 'ok' || !written.value.succeeded) break;
       record('guarded', call, { fence });
     }
+    this.isHolding = false;
     const call = nowNs();
     await release();
     record('release', call, { fence });
@@ -141,19 +144,21 @@ export class LockUser {
 }
 
 /** Checks mutual exclusion and fencing tokens over the operations of all lock clients. */
-export function checkLockUsers(users: readonly LockUser[]): TestVerdict {
+export function checkLockUsers(users: readonly LockUser[], counts = {}): TestVerdict {
   const operations = users.flatMap((user) => user.operations).sort((a, b) => a.call - b.call);
   const results = checkFencing(operations);
   const failure = results.find(({ verdict }) => verdict === 'fail');
   if (failure !== undefined) return violation(failure.violation!.message, failure.promise);
   const inconclusive = results.find(({ verdict }) => verdict === 'unknown');
   if (inconclusive !== undefined) return noVerdict(inconclusive.reason!);
-  return pass({ acquired: results[0]!.looked, writes: results[2]!.looked });
+  return pass({ acquired: results[0]!.looked, writes: results[2]!.looked, ...counts });
 }
 
 const USER_COUNT = 6;
 const FAULT_COUNT = 4;
-const FAULT_EVERY_MS = 2_500;
+const FAULT_EVERY_MS = 2_000;
+/** After a kill, the locks may be blocked for an election and the TTL of a lost lease. */
+const HOLDER_LIMIT_MS = 10_000;
 
 export const locksUnderKills: Situation = {
   name: 'locks-while-members-end',
@@ -169,14 +174,25 @@ export const locksUnderKills: Situation = {
     await stage.retried(() => client.call(LockService.unlock, { key: Buffer.from('none') }));
     const users = Array.from({ length: USER_COUNT }, (_, i) => new LockUser(client, random, i));
     await using working = new Background(stage, { count: USER_COUNT }, (i) => users[i]!.turn());
+    const untilHeld = () =>
+      stage.becomesTrue(HOLDER_LIMIT_MS, () => users.some(({ isHolding }) => isHolding));
+    let kills = 0;
     for (let i = 0; i < FAULT_COUNT; i += 1) {
       await stage.sleep(FAULT_EVERY_MS);
       const leader = random.chance(0.5) ? await cluster.leader() : undefined;
-      await stage.restart([leader ?? random.pick(names)], 'kill');
+      const victim = leader ?? random.pick(names);
+      // The restart would do this first, and so miss the holder.
+      await stage.restartCheck?.compare([victim]);
+      if (await untilHeld()) kills += 1;
+      await stage.restart([victim], 'kill');
     }
     await stage.untilHealed();
     await stage.sleep(FAULT_EVERY_MS);
+    const holders = Number(await untilHeld());
     await working.stop();
-    return checkLockUsers(users);
+    return checkLockUsers(users, {
+      'kills while a lock was held': kills,
+      'holders afterwards': holders,
+    });
   },
 };

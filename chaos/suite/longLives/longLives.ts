@@ -55,6 +55,7 @@ const monthsOfOperation: Situation = {
     await listener.mustReceive('created');
     const revisions: number[] = [];
     let leaders = 0;
+    let compactions = 0;
     for (let day = 1; day <= DAYS; day += 1) {
       const via = (attempt: number) => ({ endpoint: (day + attempt) % names.length });
       const put = { key: nthKey('day', day % 7), value: String(day) };
@@ -65,7 +66,7 @@ const monthsOfOperation: Situation = {
         return violation(`no such lease on day ${day}`, 'a renewal', { step });
       }
       const revision = listener.of('event').at(-1)?.revision;
-      if (revision !== undefined) await client.compact({ revision }, via(0));
+      if (revision && (await client.compact({ revision }, via(0))).type === 'ok') compactions += 1;
       if (await moveLeader(stage)) leaders += 1;
       if (day % DAYS_IN_MONTH === 0) await defragmentAndKill(stage);
     }
@@ -83,7 +84,14 @@ const monthsOfOperation: Situation = {
     // A member that falls behind and installs a snapshot may legitimately cancel its watches.
     const [end] = [...listener.of('canceled'), ...listener.of('ended')];
     if (end && failure?.kind === findingKinds.missed) return noVerdict(`the watch was ${end.text}`);
-    return failure ?? pass({ leaders, events: revisions.length, renewals: DAYS * RENEWALS_IN_DAY });
+    if (failure) return failure;
+    if (leaders < DAYS / 2) return noVerdict(`only ${leaders} of ${DAYS} leader changes succeeded`);
+    return pass({
+      leaders,
+      compactions,
+      events: revisions.length,
+      renewals: DAYS * RENEWALS_IN_DAY,
+    });
   },
 };
 

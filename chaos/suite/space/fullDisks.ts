@@ -33,6 +33,8 @@ export const fullDiskDefrag: Situation = {
     if (value !== '1') return violation(value, '1', { step: read });
     if (defragmented.type === 'ok')
       throw new Unsupported('the store defragments without more disk space');
+    if (defragmented.code === 'deadlineExceeded')
+      return noVerdict('the defragmentation neither failed nor finished');
     return pass({ 'failed defragmentations': 1, 'values read': 1 });
   },
 };

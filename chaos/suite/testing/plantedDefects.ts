@@ -301,6 +301,13 @@ const otherPlants: Readonly<Record<string, Plant>> = {
   'cost-of-many-watches': costOf('watches', 'this.watches.watcherCount / 2'),
 };
 
+/** No situation looks for this defect, so only the comparison after a restart can find it. */
+export const undoesLastChange = plant(
+  'lists its keys without their last change after a restart',
+  view(`if (isRestarted && given[0].limit > 1)
+    given[0] = { ...given[0], revision: this.revision - 1 };`),
+);
+
 const pairMarks = [
   machine('compact', "mark('compaction compact');"),
   machine('restorer', "mark('snapshot');"),
@@ -310,15 +317,16 @@ const pairMarks = [
   machine('snapshot', "mark('truncate');"),
 ];
 
-/** A kill may come before the operation has begun, so it needs no second mark. */
+/** The member does its damage only if both events have reached it. */
 function pairPlant(name: string): Plant {
   // A member may get a compaction or a truncation as part of the snapshot.
   const events = JSON.stringify(
-    name.replace(/^(?:compact|truncate)-during-(?=snapshot)/, '').split('-during-'),
+    name
+      .replace(/^(?:kill-during-|(?:compact|truncate)-during-(?=snapshot))/, '')
+      .split('-during-'),
   );
-  const condition = name.startsWith('kill')
-    ? 'wasKilled'
-    : `${events}.every((one) => earlier.includes(one))`;
+  const hasEvents = `${events}.every((one) => earlier.includes(one))`;
+  const condition = name.startsWith('kill') ? `wasKilled && ${hasEvents}` : hasEvents;
   const damage = machine(
     'execute',
     `if (given[0].kind === 'put' && ${condition})

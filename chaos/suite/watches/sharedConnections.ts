@@ -46,7 +46,7 @@ async function runEventsDuringReads(stage: Stage): Promise<TestVerdict> {
     if (outcome.type === 'ok') readTimes.push({ sentMs, doneMs: performance.now() });
   });
   const writer = stage.connect();
-  await stage.sleep(500);
+  await stage.until('the large reads to begin', () => readTimes.length > 0);
   const written = new Map<string, number>();
   for (let i = 0; i < EVENT_COUNT; i++) {
     const put = await writer.put({ key: 'watched', value: String(i) }, { timeoutMs: 5_000 });
