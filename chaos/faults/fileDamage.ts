@@ -13,13 +13,13 @@ const zeros = Buffer.alloc(BLOCK_BYTES);
 /** The numbers of bits to flip. Most single flips land in free space or in old data. */
 const flipCounts = [1, 10, 100];
 
-/** Lists the files below a directory that are not empty, as sorted relative paths. */
-export async function dataFiles(directory: string): Promise<readonly string[]> {
+/** Lists the files below a directory that have at least this size, as sorted relative paths. */
+export async function dataFiles(directory: string, bytesMin = 1): Promise<readonly string[]> {
   const files: string[] = [];
   for (const path of (await readdir(directory, { recursive: true })).sort()) {
     // A running member may delete a file at any time.
     const stats = await stat(join(directory, path)).catch(() => undefined);
-    if (stats?.isFile() && stats.size > 0) files.push(path);
+    if (stats?.isFile() && stats.size >= bytesMin) files.push(path);
   }
   return files;
 }

@@ -74,6 +74,7 @@ type SavedRun = CaseResult & { readonly outage: Outage | undefined };
 
 /** The events that a correct store need not cause, by the counts that prove them. */
 const optionalEvents = {
+  behind: 'progress was requested while a watch was behind',
   fragmented: 'a response was split into fragments',
   leaderless: 'a stream ended because its member had no leader',
 };

@@ -197,7 +197,7 @@ const situation = record(
     runs: few,
     symptoms,
     evidence: listOf(oneOf('events', 'notifications', 'denied')),
-    event: oneOf('fragmented', 'leaderless'),
+    event: oneOf('fragmented', 'leaderless', 'behind'),
     ...each(['checksLeaks', 'hasProxyVariant', 'mayCompact'], flag),
   },
 );

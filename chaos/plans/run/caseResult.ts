@@ -47,6 +47,8 @@ export interface CaseResult {
     /** The watches that got fragments, and those whose stream ended for lack of a leader. */
     readonly fragmented?: number;
     readonly leaderless?: number;
+    /** The watches that still lacked past events when progress was requested. */
+    readonly behind?: number;
   };
 }
 

@@ -38,6 +38,9 @@ export interface Watch {
   /** Whether the last response announced a further fragment. */
   isIncomplete?: boolean;
   wasFragmented?: boolean;
+  /** The store's revision at the creation, and how many events had come when progress was asked. */
+  readonly createdAt: number;
+  countAtRequest?: number;
   /** The first revision whose events came in several responses that were no fragments. */
   splitRevision?: number;
 }
@@ -80,14 +83,18 @@ export class Watches implements Disposable {
     return isValid ? reply : { type: 'void', error: `${reply.error}, with an expired token` };
   }
 
-  get counts(): Readonly<Record<'fragmented' | 'leaderless', number>> {
+  get counts(): Readonly<Record<'fragmented' | 'leaderless' | 'behind', number>> {
+    const wasBehind = ({ events, createdAt, countAtRequest = Infinity }: Watch): boolean =>
+      events.slice(countAtRequest).some(({ kv }) => kv.mod <= createdAt);
     return {
+      behind: this.all.filter(wasBehind).length,
       fragmented: this.all.filter(({ wasFragmented }) => wasFragmented).length,
       leaderless: this.all.filter(({ stream }) => stream.end?.error.includes('no leader')).length,
     };
   }
 
   requestProgress(): void {
+    for (const watch of this.all) watch.countAtRequest ??= watch.events.length;
     for (const { call } of this.streams.values()) call.requestProgress();
   }
 
@@ -173,7 +180,16 @@ export class Watches implements Disposable {
         const revision = fromStore.revision!(fromInt64(response.header?.revision ?? 0n));
         const start = value.revision || revision + 1;
         const id = response.watchId;
-        this.all.push({ request, stream, id, sentMs, start, events: [], marks: [] });
+        this.all.push({
+          request,
+          stream,
+          id,
+          sentMs,
+          start,
+          createdAt: revision,
+          events: [],
+          marks: [],
+        });
         outcome = { type: 'ok', value: {}, revision: 0, memberId: 0n, clusterId: 0n, raftTerm: 0 };
       }
     });

@@ -7,12 +7,14 @@ import {
   noVerdict,
   pass,
   unconfirmedVerdict,
+  withoutProof,
   type Stage,
   type TestContext,
   type TestVerdict,
 } from '../../stage';
 import { checkOf, type Situation } from '../../runners/situation';
 import { hasFault, type Plan } from '../../plans/format/plan';
+import type { CaseResult } from '../../plans/run/caseResult';
 import { isAboutPermissions } from '../../plans/run/failure';
 import { Ground } from '../../plans/run/ground';
 import { earlierOn, otherBuildOf } from '../../plans/search/openGround';
@@ -74,6 +76,11 @@ async function searchOn(
   const { random, names } = stage;
   // With several members, a plan depends on the situation's options and cannot be replayed alone.
   const hasPlans = names.length === 1;
+  const draw = drawing(plans, random);
+  let lacksSnapshot = situation.clusterOptions?.snapshotCount !== undefined;
+  const onResult = ({ used }: CaseResult): void => {
+    lacksSnapshot &&= !used.has('snapshot');
+  };
   const search = new Search({
     ground,
     ...(hasPlans && { earlier: earlierOn(stage, context.earlier) }),
@@ -83,7 +90,7 @@ async function searchOn(
         ? plan
         : 'it needs another cluster',
     findingOf: (defect) => findingIn(situation, defect),
-    choose: drawing(plans, random),
+    choose: (number, known) => ({ ...draw(number, known), onResult }),
     sizes: [names.length],
     cases,
     directory,
@@ -94,7 +101,10 @@ async function searchOn(
   });
   await search.run();
   const { defects, triage } = search;
-  if (defects[0] === undefined) return verdictWithoutDefect(search, cases);
+  if (defects[0] === undefined) {
+    const verdict = verdictWithoutDefect(search, cases);
+    return lacksSnapshot ? withoutProof(verdict, 'a member installed a snapshot') : verdict;
+  }
   const findings = defects.map((defect) => {
     const own = {
       ...findingIn(situation, defect),

@@ -4,7 +4,7 @@ import type { FileCall } from '../../intercepted';
 /** The Raft log is written for every request, so its calls say nothing about an operation. */
 const LOG_FILE = /\b(?:wal|log)\b/i;
 
-export const isLogCall = ({ file }: FileCall): boolean => LOG_FILE.test(file);
+export const isLogCall = ({ file }: Pick<FileCall, 'file'>): boolean => LOG_FILE.test(file);
 export const createsFile = (call: FileCall): boolean => call.call === 'create' && !isLogCall(call);
 
 /** Counts the phases of an operation. Equal calls in a row, as for one long copy, are one phase. */

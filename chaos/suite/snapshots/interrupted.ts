@@ -12,19 +12,23 @@ import { judgeMemory, formatMib, type MemorySample } from '../../../models/memor
 import { failed, inconclusive, passed, skipped, type CheckResult } from '../../../reports';
 import { MIB } from '../../../src/basics/sizes';
 import { faults } from '../../faults/faults';
+import { dataFiles } from '../../faults/fileDamage';
 import { inOrder, healLinks } from '../../faults/healing';
 import type { Stage } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { checkSameState } from '../../stage/sameState';
 import { unsupportedReason } from '../../target';
 import { scenarioOf, decided } from '../../runners/scenario';
+import { pollUntil } from '../../wait';
+import { isLogCall } from '../durability/phases';
 
 const VALUE_BYTES = 64 * 1024;
 /** Number of keys; enough that a snapshot takes a while to send. */
 const KEY_COUNT = 2_000;
 /** Link bandwidth; low enough that the snapshot is still in flight when the fault is injected. */
 const SLOW_BYTES_PER_SECOND = 12 * MIB;
-const INTO_THE_SNAPSHOT_MS = 2_500;
+/** A transfer is under way once a new file has this size. Without files, a delay must do. */
+const intoTheSnapshot = { bytes: 4 * MIB, limitMs: 30_000, delayMs: 2_500 };
 /** Bytes to write while the receiver is stalled; far more than needed to expose log growth. */
 const stalledBytes = { full: 512 * MIB, short: 224 * MIB };
 /** Space quota; large, since a stalled snapshot makes etcd keep all overwritten data on disk. */
@@ -82,8 +86,9 @@ async function interrupt(
   if (cluster.capabilities.has('bandwidth')) {
     await cluster.shape(leader, follower, { bytesPerSecond: SLOW_BYTES_PER_SECOND });
   }
-  await cluster.start(follower);
-  await stage.sleep(INTO_THE_SNAPSHOT_MS);
+  const isProven = await startUntilReceiving(stage, follower);
+  if (!isProven)
+    stage.notes.push(`There is no proof that "${kind}" hit the transfer of a snapshot.`);
   const wasInFlight = snapshotsInstalled(cluster, follower) === countBefore;
   const excess: MemorySample[] = [];
   const fault = faults[kind]({ member: follower });
@@ -108,6 +113,19 @@ async function interrupt(
     checkNoLoop(kind, count),
     ...(kind === 'pause' ? [checkLeaderMemory(excess, wasInFlight)] : []),
   ];
+}
+
+/** Starts a follower, and returns whether a part of its snapshot was seen to arrive. */
+async function startUntilReceiving(stage: Stage, follower: string): Promise<boolean> {
+  const { cluster, signal } = stage;
+  const { bytes, limitMs, delayMs } = intoTheSnapshot;
+  const directory = cluster.capabilities.has('files') && cluster.dataDirectory!(follower);
+  const before = directory ? await dataFiles(directory) : [];
+  await cluster.start(follower);
+  if (!directory) return stage.sleep(delayMs).then(() => false);
+  const isSnapshot = (file: string): boolean => !before.includes(file) && !isLogCall({ file });
+  const isArriving = async () => (await dataFiles(directory, bytes)).some(isSnapshot);
+  return Boolean(await pollUntil(isArriving, { limitMs, intervalMs: 50, signal }));
 }
 
 async function converges(
