@@ -21,3 +21,8 @@ it('the progress of a crash sweep of b4f08cf8 opens', () => {
   const passes = readProgress(storedBy('b4f08cf8', 'sweep.json'));
   expect([...passes]).toContainEqual(['kill:sync:log:write', 2]);
 });
+
+it('the plans of e1998b09 keep their comparison and their past', () => {
+  expect(readPlan(storedBy('e1998b09', 'closing.json')).steps[1]).toEqual({ f: 'compare' });
+  expect(readPlan(storedBy('e1998b09', 'past.json')).cluster.ledger?.hasPast).toBe(true);
+});
