@@ -5,7 +5,6 @@ import fc from 'fast-check';
 import { kv, register } from '../../models';
 import {
   linearizable,
-  raftInvariants,
   type Member,
   type NodeStart,
   type PropertyOptions,
@@ -16,6 +15,7 @@ import { Journal, journalBugs } from './stores/journal';
 import { cacheBugs, LeasedCache } from './stores/leasedCache';
 import { Paxos, paxosBugs } from './stores/paxos';
 import {
+  exampleRaft,
   membershipBugs,
   raftBugs,
   ExampleRaftNode,
@@ -57,10 +57,11 @@ export function raftTest(options: ExampleRaftOptions, size: { count: number; spa
   return {
     model: kv(),
     operations: { get: key, put: key },
-    nodes: { ...size, start: (self: NodeStart<SavedState>) => new ExampleRaftNode(self, options) },
-    always: raftInvariants(({ id, term, role, log, commit }: ExampleRaftNode) => {
-      return { id, term, isLeader: role === 'leader', log, committed: commit };
-    }),
+    nodes: {
+      ...size,
+      start: (self: NodeStart<SavedState>) => new ExampleRaftNode(self, options),
+      raft: exampleRaft,
+    },
   };
 }
 

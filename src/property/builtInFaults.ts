@@ -13,6 +13,7 @@ import type { FaultTarget } from './memberViews';
 import { TestMistake } from './testMistake';
 import { changeText, type MemberChange } from './operator';
 import { outage } from './outage';
+import { blocked, crashAtPromise } from './raftFaults';
 import type { MessageFault } from './storeEnvironment';
 
 const SKIPPED_MESSAGES_LIMIT = 6;
@@ -294,4 +295,12 @@ export const builtInFaults = {
   outage,
   /** Adds or removes a voter. */
   membership,
+  /**
+   * Drops, holds back or later repeats every message of one type.
+   *
+   * It drops only if `lost` is on, and repeats only if `doubled` is on.
+   */
+  blocked,
+  /** Restarts a node right after a campaign, a vote, a new acknowledgement or a commit. */
+  crashAtPromise,
 } as const satisfies Readonly<Record<string, BuiltInFaultDefinition>>;

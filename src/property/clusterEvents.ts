@@ -1,5 +1,9 @@
 /** The events at which a plan can aim its steps. Random times rarely hit the moments after them. */
 
+/** Only nodes that state their Raft promises have these events. */
+export const promiseEvents = ['campaign', 'vote', 'ack', 'commit'] as const;
+export type PromiseEvent = (typeof promiseEvents)[number];
+
 export const clusterEvents = ['leader', 'transfer', 'snapshot', 'restart'] as const;
 
 /** A new leader, a leadership transfer, a snapshot that is taken or received, or a restart. */
@@ -15,14 +19,14 @@ export class ClusterEvents {
   tracksLeaders = false;
   hasLeaderChanged = false;
   private leader: number | undefined;
-  private readonly waiting = new Map<ClusterEvent, Listener[]>();
+  private readonly waiting = new Map<ClusterEvent | PromiseEvent, Listener[]>();
 
   /** Calls the listener once, at the next event of that kind. */
-  onNext(event: ClusterEvent, listener: Listener): void {
+  onNext(event: ClusterEvent | PromiseEvent, listener: Listener): void {
     this.waiting.set(event, [...(this.waiting.get(event) ?? []), listener]);
   }
 
-  report(event: ClusterEvent, member: number): void {
+  report(event: ClusterEvent | PromiseEvent, member: number): void {
     const listeners = this.waiting.get(event) ?? [];
     this.waiting.delete(event);
     for (const listener of listeners) listener(member);

@@ -12,6 +12,8 @@ export { NoEvidence, PropertyFailure } from './failure';
 export { Refused } from './methods';
 export { raftInvariants } from './raftInvariants';
 export type { RaftEntry, RaftInvariants, RaftState } from './raftInvariants';
+export type { RaftPromise } from './raftPromises';
+export type { RaftOptions } from './raftNodes';
 export type { BuiltInFault, Faults, OwnFault } from './faults';
 export type { Environment, Start } from './inProcess';
 export type { MakeClient, RealFaults } from './inRealTime';

@@ -1,4 +1,4 @@
-/** Guesses the leader from outside. The guess only selects fault targets, so it may be wrong. */
+/** Notices when a leader acts. Unless nodes report their roles, that is a guess from outside. */
 
 import type { ClusterEvents } from './clusterEvents';
 
@@ -11,6 +11,8 @@ export type LeaderSign = 'request' | 'broadcast';
 type Watcher = (member: number, sign: LeaderSign) => void;
 
 export class Leaders {
+  /** Set if nodes report their roles. */
+  isLeader: ((member: number) => boolean) | undefined;
   private readonly watchers = new Set<Watcher>();
 
   constructor(private readonly events: ClusterEvents) {}
@@ -22,7 +24,8 @@ export class Leaders {
 
   /** A follower may accept a request too, so that sign alone does not show a new leader. */
   reportSign(member: number, sign: LeaderSign, isLeading = sign === 'broadcast'): void {
-    if (isLeading) this.events.reportLeader(member);
+    if (this.isLeader?.(member) === false) return;
+    if (isLeading && this.isLeader === undefined) this.events.reportLeader(member);
     for (const watcher of this.watchers) watcher(member, sign);
   }
 

@@ -25,7 +25,7 @@ import { PlanArbitrary, type PlanParts } from './planArbitrary';
 import { progressOf } from './progress';
 import type { OnLongRun } from './runLoop';
 import { runPlan, type PlanRunOptions, type StartStore } from './runPlan';
-import type { RaftInvariants } from './raftInvariants';
+import { raftMarks, type RaftInvariants } from './raftInvariants';
 import { RealInvariants } from './realInvariants';
 import { startNodes, type SansIoNode } from './sansIo';
 import { withStoreGlobals } from './storeGlobals';
@@ -51,6 +51,8 @@ interface StoreKind<Store> {
   readonly routines?: readonly string[];
   readonly sentinel?: PlanParts['sentinel'];
   readonly hasGoroutines?: boolean;
+  /** Whether the nodes state their Raft promises. */
+  readonly statesPromises?: boolean;
   /** Custom faults that the test did not ask for, so that a short run may miss them. */
   readonly optionalFaults?: readonly string[];
 }
@@ -71,6 +73,9 @@ export const nodeDefaults = {
   numRuns: 2000,
   faultsOn: ['lost', 'late', 'partition', 'crash', 'pause', 'slowClock', 'leaderLoss'],
 } as const;
+
+/** Clients that wait for a leader which is cut off must not keep others from the new one. */
+const RAFT_BURST_CLIENTS_MAX = 8;
 
 const realTimeDefaults = {
   sizes: { clients: 5, operations: 60, faults: 2, heldMs: 1000, gapMs: 20, jitterMs: 0 },
@@ -101,24 +106,26 @@ export async function linearizable<State, Message, Saved, Node extends SansIoNod
   if ('client' in options) {
     await checkClients(options, vocabulary);
   } else if ('nodes' in options) {
-    const start = startNodes(options.nodes, vocabulary);
+    const start = startNodes(options.nodes, vocabulary, keyModels.includes(options.model.name));
     const faultsOn: BuiltInFault[] = [...nodeDefaults.faultsOn];
     if (options.faults?.['partition'] !== false) faultsOn.push('oneWayPartition');
     if (options.nodes.spares !== undefined) faultsOn.push('membership');
     const mustProgress = options.nodes.spares === undefined && canAlwaysRecover(options);
     const nodes = options.nodes.count;
-    await check(
-      propertyOf(options, vocabulary, { ...nodeDefaults, start, faultsOn, nodes, mustProgress }),
-      options.failover,
-    );
+    const statesPromises = options.nodes.raft !== undefined;
+    const sizes = { ...nodeDefaults.sizes, burst: statesPromises ? RAFT_BURST_CLIENTS_MAX : 0 };
+    const kind = { ...nodeDefaults, start, sizes, faultsOn, nodes, mustProgress, statesPromises };
+    await check(propertyOf(options, vocabulary, kind), options.failover);
   } else {
     const start = startInProcess(options.start, vocabulary);
     await check(propertyOf(options, vocabulary, { ...inProcessDefaults, start }), options.failover);
   }
 }
 
+/** Models in which `get` or `read` must return the latest value. */
+const keyModels = ['register', 'kv', 'versioned-kv'];
 /** Models whose operations never have to wait for another client. */
-const nonBlockingModels = ['register', 'kv', 'versioned-kv', 'set'];
+const nonBlockingModels = [...keyModels, 'set'];
 
 /** Whether all faults of a test can be healed, so that every correct store responds again. */
 function canAlwaysRecover<State, Store>({
@@ -143,6 +150,20 @@ export async function check<State>(
     console.warn(NO_LEADER_CHANGE);
 }
 
+function defaultFaultsOf<State, Store>(
+  { links, faults = {} }: PropertyOptions<State, Store>,
+  { faultsOn, statesPromises }: StoreKind<Store>,
+): readonly BuiltInFault[] {
+  const isOn = (fault: BuiltInFault): boolean =>
+    (faults[fault] ?? faultsOn.includes(fault)) === true;
+  const all = [...faultsOn];
+  // Duplicate messages only on unordered links; an ordered connection never does.
+  if (links === 'unordered' && faultsOn.length > 0) all.push('doubled');
+  if (statesPromises === true && isOn('late')) all.push('blocked');
+  if (statesPromises === true && isOn('crash')) all.push('crashAtPromise');
+  return all;
+}
+
 /** Combines the options of a test in virtual time with the defaults for its kind of store. */
 export function propertyOf<State, Store>(
   options: PropertyOptions<State, Store>,
@@ -150,14 +171,13 @@ export function propertyOf<State, Store>(
   kind: StoreKind<Store>,
 ): PropertyUnderTest<State> {
   const { always, eventually, sometimes = {}, links = 'ordered', failover } = options;
-  // Duplicate messages only on unordered links; an ordered connection never does.
-  const doubled = links === 'unordered' && kind.faultsOn.length > 0 ? ['doubled' as const] : [];
   const chosen = { ...(failover === true && { outage: true }), ...options.faults };
-  const faults = new FaultTable(chosen, [...kind.faultsOn, ...doubled]);
+  const faults = new FaultTable(chosen, defaultFaultsOf(options, kind));
   const hasOutages = chosen.outage === true;
   if (hasOutages && 'membership' in faults.arbitraries)
     throw new TestMistake('"failover" needs a fixed majority: turn off the fault "membership"');
-  const { property, parts, timeoutMs } = resolveOptions(options, kind, faults, marksOf(always));
+  const marks = kind.statesPromises === true ? raftMarks : marksOf(always);
+  const { property, parts, timeoutMs } = resolveOptions(options, kind, faults, marks);
   const runOptions: PlanRunOptions<Store> = {
     start: kind.start,
     faults,
@@ -187,6 +207,7 @@ export function propertyOf<State, Store>(
       sentinel,
       hasGoroutines,
       hasOutages,
+      hasHardStates: kind.statesPromises === true || options.faults?.['blocked'] === true,
       isAimed: nodes > 0,
       isVirtual: true,
     }),

@@ -63,6 +63,7 @@ const nestedNames = {
     start: 0,
     tickMs: 0,
     describe: 0,
+    raft: 0,
   }),
   judge: ['nodesMax', 'bytesMax', 'budgetMs', 'spentMs', 'now', 'heap', 'deciders'],
 };

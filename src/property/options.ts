@@ -68,8 +68,9 @@ export interface PropertyOptions<State, Store> extends Partial<PropertyRunOption
    * Default: none; with `nodes`, all that apply except `tornWrites` and `clockJump`.
    *
    * `doubled` applies to unordered links, `membership` to nodes with `spares`, and
-   * `oneWayPartition` unless `partition` is off. A function is short for `{ inject }`. With
-   * `client`, only custom faults are available.
+   * `oneWayPartition` unless `partition` is off. `blocked` and `crashAtPromise` apply with
+   * `nodes.raft`. A function is short for `{ inject }`. With `client`,
+   * only custom faults are available.
    */
   readonly faults?: Faults<Store>;
   /**
@@ -141,7 +142,7 @@ export interface NodeOptions<
   Node extends SansIoNode<Message, Saved>,
 > extends PropertyOptions<State, RunningNodes<Node>> {
   /**
-   * Sans-I/O state machines, like etcd's Raft library, given as `{ count, start, spares? }`.
+   * Sans-I/O state machines, like etcd's Raft library, given as `{ count, start, spares?, raft? }`.
    *
    * An error that a node throws fails the run.
    */

@@ -67,7 +67,7 @@ export interface PlanSizes {
   readonly gapMs: number;
   /** Maximum extra latency between members. Default 5 / 8 / 0. */
   readonly jitterMs: number;
-  /** Most further clients in a burst of load, each with one operation. Default 0; 32 for Go. */
+  /** Most further clients in a burst of load. Default 0; 8 with `nodes.raft`, and 32 for Go. */
   readonly burst?: number;
 }
 

@@ -10,6 +10,7 @@ import fc, { type Arbitrary, type Random } from 'fast-check';
 import type { ValueArbitrary } from './arbitrary';
 import type { BuiltInFault } from './faults';
 import { drawAimedSteps, drawBurst, drawStalls, eventsOf, type PlanDraft } from './focusedPlans';
+import { absences, drawHardStates } from './hardStates';
 import type { Argument, Plan, PlanSizes, PlannedFault, PlannedOperation } from './plan';
 import { perturbedPlans } from './perturbedPlans';
 import { oneIn, pick, randomDuration } from './randomNumbers';
@@ -32,6 +33,8 @@ export interface PlanParts extends PlanSizes {
   readonly hasGoroutines?: boolean | undefined;
   /** Whether some plans end in an outage, for the failover check. */
   readonly hasOutages?: boolean;
+  /** Whether some plans build hard states. That changes the plans of every seed. */
+  readonly hasHardStates?: boolean;
 }
 
 /** Number of messages per operation that a plan may delay. */
@@ -63,6 +66,7 @@ interface DrawnArguments {
  * - `events`: requests and faults follow a new leader, a transfer, a snapshot or a restart.
  * - `stalls`: goroutines are stalled as requests arrive, among the usual faults.
  * - `burst`: many more clients than usual send at once, among the usual faults.
+ * - `hard states`: members are away in turn, while logs diverge, grow and are compacted.
  */
 type PlanFocus =
   | 'nothing'
@@ -73,7 +77,8 @@ type PlanFocus =
   | 'first election'
   | 'events'
   | 'stalls'
-  | 'burst';
+  | 'burst'
+  | 'hard states';
 
 /** The state of a plan while it is being generated. */
 interface DrawState {
@@ -124,6 +129,10 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     if (parts.hasGoroutines === true && this.faultNames.includes('stall'))
       this.focuses.push('stalls', 'stalls');
     if ((parts.burst ?? 0) > 0) this.focuses.push('burst');
+    const hasAbsences = parts.faults > 0 && absences.some((f) => this.faultNames.includes(f));
+    // These get a third of the plans.
+    if (parts.hasHardStates === true && hasAbsences)
+      this.focuses.push(...Array<PlanFocus>(this.focuses.length >> 1).fill('hard states'));
   }
 
   generate(random: Random, biasFactor: number | undefined): fc.Value<Plan> {
@@ -150,7 +159,7 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     const { random, focus } = draw;
     const operations: PlannedOperation[] = [];
     const faults: PlannedFault[] = [];
-    if (focus !== 'events') {
+    if (focus !== 'events' && focus !== 'hard states') {
       operations.push(...(focus === 'quorums' ? this.quorumRace(draw) : this.operations(draw)));
       faults.push(...this.faults(draw, operations.at(-1)?.at ?? 0));
     }
@@ -161,6 +170,7 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
         if (oneIn(random, 4))
           draft.addFault({ fault, at: pick(random, operations).at, for: 0, held: [] });
     }
+    if (focus === 'hard states') drawHardStates(draft, this.parts.routines ?? []);
     if (focus === 'stalls') drawStalls(draft, operations);
     if (focus === 'burst') drawBurst(draft, pick(random, [...operations, ...faults]).at);
     if (this.parts.hasOutages === true && oneIn(random, OUTAGE_ONE_IN)) {

@@ -26,6 +26,10 @@ export interface RaftState {
   readonly applied?: number;
   /** The data of the state machine. Nodes with the same `applied` must have equal data. */
   readonly stateMachine?: unknown;
+  /** For `nodes.raft`: the node that it voted for in `term`, or null. Default: not checked. */
+  readonly vote?: number | null | undefined;
+  /** For `nodes.raft`: the voters, if they change. In a joint configuration, the new ones. */
+  readonly voters?: readonly number[] | undefined;
 }
 
 export interface RaftEntry {
@@ -51,6 +55,7 @@ interface ObservedRun {
 const ELECTED_MARK = 'a leader was elected';
 const LEADER_CHANGE_MARK = 'another leader followed';
 const COMMITTED_MARK = 'an entry was committed';
+export const raftMarks: readonly string[] = [ELECTED_MARK, COMMITTED_MARK];
 
 /** An invariant for the `always` option. `marks` names the states that some run must reach. */
 export interface RaftInvariants<Node> {
@@ -96,7 +101,7 @@ export function raftInvariants<Node>(stateOf: (node: Node) => RaftState): RaftIn
     }
     return true;
   };
-  return Object.assign(check, { marks: [ELECTED_MARK, COMMITTED_MARK] });
+  return Object.assign(check, { marks: raftMarks });
 }
 
 function nodesOf<Node>(store: object, run: RunView): readonly Node[] {

@@ -5,6 +5,8 @@ import type { OperationResponse, Request } from './vocabulary';
 
 export interface SimulatedMessage {
   readonly label: string;
+  /** The type by which faults select the message. Default: its label. */
+  readonly type?: string;
   /** The content of the message, which only a traced run keeps. */
   readonly body?: string | undefined;
   /** The sending and the receiving member. A client's message has only one of the two. */

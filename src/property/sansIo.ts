@@ -9,12 +9,14 @@
 import { valueText } from '../history';
 import { noteRejection } from './clients';
 import { startMembers } from './inProcess';
+import type { RunView } from './invariants';
 import type { Member } from './members';
 import type { Self } from './memberViews';
 import { errorText } from './methods';
 import type { PlannedOperation } from './plan';
 import { changeText, type MemberChange } from './operator';
 import { NodeRequests, type NodeAnswer } from './nodeRequests';
+import { RaftNodes, type RaftOptions } from './raftNodes';
 import type { PendingRequest, StoreUnderTest, StartStore } from './runPlan';
 import type { OperationResponse, Request, ModelOperations } from './vocabulary';
 import type { StoreEnvironment } from './storeEnvironment';
@@ -65,6 +67,8 @@ export interface NodesOptions<Message, Saved, Node extends SansIoNode<Message, S
   readonly tickMs?: number;
   /** Describes a message briefly for the failure trace. Default: its `type`, or its JSON. */
   readonly describe?: (message: Message) => string;
+  /** Checks Raft's invariants and promises, and adds the plans and faults that test them. */
+  readonly raft?: RaftOptions<Message, Node>;
 }
 
 export type RunningNodes<Node> = readonly Node[];
@@ -72,11 +76,14 @@ export type RunningNodes<Node> = readonly Node[];
 export function startNodes<Message, Saved, Node extends SansIoNode<Message, Saved>>(
   options: NodesOptions<Message, Saved, Node>,
   vocabulary: ModelOperations,
+  checksReads: boolean,
 ): StartStore<RunningNodes<Node>> {
   let runs = 0;
   return (world, { seed }, run) => {
     const guard = runs++ < FROZEN_RUNS || world.trace.isRecording ? deepFreeze : unguarded;
-    const cluster = new NodeCluster(options, vocabulary, world, seed, guard, run.mark);
+    const raft =
+      options.raft && new RaftNodes(options.raft, { ...options, checksReads }, world, run);
+    const cluster = new NodeCluster(options, vocabulary, world, seed, guard, run.mark, raft);
     return () => cluster.subject;
   };
 }
@@ -112,7 +119,8 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
     private readonly world: StoreEnvironment,
     seed: number,
     private readonly guarded: Guard,
-    private readonly mark: (name: string) => void,
+    private readonly mark: RunView['mark'],
+    private readonly raft: RaftNodes<Message, Node> | undefined,
   ) {
     const { count, spares = 0 } = options;
     world.memberNoun = 'node';
@@ -160,6 +168,8 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
       note: (text) => self.note(text),
       mark: this.mark,
     });
+    this.raft?.promises.started(id);
+    this.raft?.observe(id, node);
     const tick = (): Output<Message, Saved> | undefined => node.tick();
     member.every(this.options.tickMs ?? 1, () => this.act(member, tick));
     return node;
@@ -188,6 +198,7 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
   private applyOutput(member: Member<Node>, output: Output<Message, Saved> | undefined): void {
     if (output === undefined) return;
     const { saved, messages, answers } = output;
+    this.raft?.observe(member.id, member.current, answers);
     if (saved !== undefined) this.saved[member.id] = this.guarded(saved);
     for (const { to, message } of messages ?? []) this.send(member, to, message);
     for (const answer of answers ?? []) this.requests.answer(member, answer);
@@ -207,8 +218,11 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
     }
     const sent = this.guarded(message);
     const label = this.world.trace.isRecording ? this.describeMessage(sent) : '';
-    this.world.send({ label, from: from.id, to, isOrphaned: () => !receiver.isUp }, () => {
+    const promise = this.raft?.sent(from.id, to, sent);
+    const type = typeOf(sent) ?? promise?.type ?? 'message';
+    this.world.send({ label, type, from: from.id, to, isOrphaned: () => !receiver.isUp }, () => {
       if (!receiver.isUp) return;
+      if (promise) this.raft!.promises.arrived(from.id, to, promise);
       receiver.bound(() => this.deliver(receiver, sent, from.id))();
     });
   }
@@ -230,7 +244,10 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
       sender: `client ${client}`,
       first: node,
       isOpen: () => pending.isOpen,
-      submit: ({ current }, id) => current.request(pending.request, id),
+      submit: (member, id) => {
+        this.raft?.requested(member.id, pending.request, id);
+        return member.current.request(pending.request, id);
+      },
       onResponse: (value) => onResponse(this.vocabulary.answer(pending.request, value)),
       onRefused: (from, reason) => noteRejection(pending, from, reason),
       onIndeterminate: (error) => onResponse({ outcome: 'info', error }),
@@ -255,9 +272,13 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
   private describeMessage(message: Message): string {
     const { describe } = this.options;
     if (describe !== undefined) return describe(message);
-    const { type } = message as { readonly type?: unknown };
-    return typeof type === 'string' ? type : valueText(message).slice(0, DESCRIPTION_LENGTH_MAX);
+    return typeOf(message) ?? valueText(message).slice(0, DESCRIPTION_LENGTH_MAX);
   }
+}
+
+function typeOf(message: unknown): string | undefined {
+  const type = (message as { readonly type?: unknown } | undefined)?.type;
+  return typeof type === 'string' ? type : undefined;
 }
 
 /**

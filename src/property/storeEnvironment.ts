@@ -28,11 +28,18 @@ export interface CausingStep {
 /** The effect of a message fault on a later message. */
 export type MessageFault = 'lost' | 'doubled' | 'late';
 
-interface ArmedFault {
+interface MessageEffect {
   readonly fault: MessageFault;
+  /** The delay of a late message, or of a copy. */
+  readonly ms: number;
+}
+
+/** Sees each message between members, and may choose a fault for it. */
+export type MessageFilter = (message: SimulatedMessage) => MessageEffect | undefined;
+
+interface ArmedFault extends MessageEffect {
   /** Number of messages to let through before the fault fires. */
   messagesToSkip: number;
-  readonly ms: number;
   readonly onFired: () => void;
 }
 
@@ -99,6 +106,7 @@ export class StoreEnvironment {
   activeMember: ActiveMember | undefined;
   readonly events = new ClusterEvents();
   readonly leaders = new Leaders(this.events);
+  readonly filters = new Set<MessageFilter>();
   /** Sends membership changes; set only if the store supports them. */
   operator: Operator | undefined;
   /** The replacements for the global clock, timers and `Math.random`. */
@@ -214,7 +222,8 @@ export class StoreEnvironment {
     const { cause, trace } = this;
     const plannedMs = cause.held[cause.sent++] ?? 0;
     const held = plannedMs + this.jitterOf(message);
-    const armed = message.isReliable === true ? undefined : this.takeArmedFault();
+    const armed =
+      message.isReliable === true ? undefined : (this.takeArmedFault() ?? this.filtered(message));
     const isTargeted = plannedMs > 0 || armed !== undefined;
     const origin = trace.isRecording
       ? { sentMs: this.time.now, isTargeted, cause: trace.handling }
@@ -351,6 +360,12 @@ export class StoreEnvironment {
       const isReceiverIn = to === undefined ? 0 : (side >> to) & 1;
       return isSenderIn !== isReceiverIn && (!isOneWay || isReceiverIn === 1);
     });
+  }
+
+  private filtered(message: SimulatedMessage): MessageEffect | undefined {
+    if (this.filters.size === 0 || message.from === undefined || message.to === undefined)
+      return undefined;
+    return [...this.filters].map((filter) => filter(message)).find(Boolean);
   }
 
   private takeArmedFault(): ArmedFault | undefined {

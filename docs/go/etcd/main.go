@@ -35,6 +35,7 @@ type node struct {
 func main() {
 	first, inbox := Listen()
 	n := start(first.Body.NodeIDs)
+	n.report()
 	first.Acknowledge()
 	ticks := time.Tick(100 * time.Millisecond)
 	for {
@@ -124,7 +125,9 @@ func (n *node) process(ready raft.Ready) {
 		// The text is only for the trace of a failure.
 		text := fmt.Sprint("term ", m.GetTerm(), " index ", m.GetIndex(), " entries ", len(m.Entries),
 			" commit ", m.GetCommit(), " reject ", m.GetReject())
-		Send(n.names[m.GetTo()-1], Body{Type: m.GetType().String(), Text: text, Proto: Must(proto.Marshal(m))})
+		Send(n.names[m.GetTo()-1], Body{
+			Type: m.GetType().String(), Text: text, Proto: Must(proto.Marshal(m)), Promise: promiseOf(m),
+		})
 	}
 	for _, entry := range ready.CommittedEntries {
 		n.machine.Index = entry.GetIndex()
@@ -156,6 +159,17 @@ func (n *node) run(data []byte) {
 	}
 }
 
+var promises = map[pb.MessageType]string{
+	pb.MsgVote: "campaign", pb.MsgVoteResp: "vote", pb.MsgAppResp: "ack",
+}
+
+func promiseOf(m *pb.Message) *Promise {
+	if kind, ok := promises[m.GetType()]; ok && !m.GetReject() {
+		return &Promise{Type: kind, Term: m.GetTerm(), Index: m.GetIndex()}
+	}
+	return nil
+}
+
 // report lets the test check Raft's invariants on elections and logs.
 func (n *node) report() {
 	first, last := Must(n.storage.FirstIndex()), Must(n.storage.LastIndex())
@@ -165,8 +179,12 @@ func (n *node) report() {
 		terms = append(terms, entry.GetTerm())
 	}
 	status := n.BasicStatus()
+	vote := ""
+	if status.GetVote() != raft.None {
+		vote = n.names[status.GetVote()-1]
+	}
 	Send("observer", map[string]any{
-		"role": status.RaftState.String(), "term": status.GetTerm(),
+		"role": status.RaftState.String(), "term": status.GetTerm(), "vote": vote,
 		"log": terms, "dropped": first - 1, "commit": status.GetCommit(),
 	})
 }

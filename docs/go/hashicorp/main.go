@@ -49,10 +49,12 @@ func start(names []string, network *transport) *raft.Raft {
 		Check(logs.StoreLog(&entry))
 	}
 	node := Must(raft.NewRaft(config, &fsm{Machine{Data: map[int]int{}}}, logs, logs, snapshots, network))
+	report = reporter(node, logs)
+	report()
 	// A filter runs at the moment of the change, whereas a channel would deliver it in a later term.
 	node.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
-		if role, ok := o.Data.(raft.RaftState); ok {
-			Send("observer", map[string]any{"role": role.String(), "term": node.CurrentTerm()})
+		if _, ok := o.Data.(raft.RaftState); ok {
+			report()
 		}
 		return false
 	}))
@@ -71,6 +73,7 @@ func serve(node *raft.Raft, m Message) {
 		future := node.Apply(Encode(m.Body), 0)
 		switch err := future.Error(); err {
 		case nil:
+			report()
 			m.Reply(future.Response().(Body))
 		case raft.ErrNotLeader, raft.ErrLeadershipTransferInProgress:
 			m.Fail(Unavailable, err.Error())

@@ -33,7 +33,8 @@ func (t *transport) call(to address, kind string, request, response any, snapsho
 	msgID, replies := t.lastID.Add(1), make(chan Body, 1)
 	t.waiting.Store(msgID, replies)
 	defer t.waiting.Delete(msgID)
-	Send(string(to), Body{Type: kind, MsgID: msgID, Raft: Encode(request), Snapshot: snapshot})
+	body := Body{Type: kind, MsgID: msgID, Raft: Encode(request), Snapshot: snapshot}
+	Send(string(to), withPromise(body, request, nil))
 	select {
 	case reply := <-replies:
 		if reply.Text != "" {
@@ -76,7 +77,7 @@ func (t *transport) receive(m Message) {
 	if response.Error != nil {
 		reply.Text = response.Error.Error()
 	}
-	m.Reply(reply)
+	m.Reply(withPromise(reply, rpc.Command, response.Response))
 }
 
 func (t *transport) AppendEntries(_ id, to address, in *raft.AppendEntriesRequest, out *raft.AppendEntriesResponse) error {

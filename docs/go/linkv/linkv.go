@@ -38,6 +38,14 @@ type Body struct {
 	Raft      json.RawMessage `json:"raft,omitempty"`
 	Proto     []byte          `json:"proto,omitempty"`
 	Snapshot  []byte          `json:"snapshot,omitempty"`
+	Promise   *Promise        `json:"raft_promise,omitempty"`
+}
+
+// A Promise tells the test that a message is a "campaign", a granted "vote" or an "ack".
+type Promise struct {
+	Type  string `json:"type"`
+	Term  uint64 `json:"term"`
+	Index uint64 `json:"index"`
 }
 
 // Self is the name of this node.

@@ -10,6 +10,7 @@ import type {
   NodeAnswer,
   NodeStart,
   Output,
+  RaftOptions,
   Request,
   SansIoNode,
 } from '../../../src/property';
@@ -61,6 +62,19 @@ type Message = { readonly term: number } & (
   | { type: 'appended'; length: number; hasMatched: boolean }
 );
 
+export const exampleRaft: RaftOptions<Message, ExampleRaftNode> = {
+  stateOf: ({ term, role, vote = null, log, commit, voters }) => {
+    return { term, isLeader: role === 'leader', vote, log, committed: commit, voters };
+  },
+  promiseOf: (message) => {
+    const { type, term } = message;
+    if (type === 'vote for me') return { type: 'campaign', term };
+    if (type === 'vote') return { type: 'vote', term };
+    const isAck = type === 'appended' && message.hasMatched;
+    return isAck ? { type: 'ack', term, index: message.length } : undefined;
+  },
+};
+
 const ELECTION_TICKS = 8;
 const HEARTBEAT_TICKS = 3;
 
@@ -69,9 +83,9 @@ export class ExampleRaftNode implements SansIoNode<Message, SavedState> {
   term = 0;
   log: readonly ExampleEntry[] = [];
   commit = 0;
+  vote: number | undefined;
   role: 'follower' | 'candidate' | 'leader' = 'follower';
   private readonly bug: ExampleRaftOptions['bug'];
-  private vote: number | undefined;
   private applied = 0;
   private readonly values = new Map<string, string>();
   private votes = new Set<number>();
@@ -168,7 +182,7 @@ export class ExampleRaftNode implements SansIoNode<Message, SavedState> {
     return this.output();
   }
 
-  private get voters(): readonly number[] {
+  get voters(): readonly number[] {
     return this.log.findLast((entry) => entry.voters !== undefined)?.voters ?? this.self.voters;
   }
 

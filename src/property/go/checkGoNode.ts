@@ -38,6 +38,8 @@ const SHRINK_RUNS_MAX = 400;
 const ENV_BYTES_MAX = 2000;
 const COUNT_MAX = 9;
 const BURST_CLIENTS_MAX = 32;
+const GUESSED_LEADER =
+  'No node reports its "role", so the leader is guessed, and faults may be too short.';
 
 /**
  * Tests a Go node under faults in virtual time. `path` is a main package's folder or a `.wasm`.
@@ -101,9 +103,12 @@ function crashDecision(node: MeasuredNode, options: GoNodeOptions): string {
 
 /** Says what was measured or decided for the user. */
 export function decisionsOf(node: MeasuredNode, options: GoNodeOptions): readonly string[] {
-  const { serves, electionMs, defect } = node.profile;
+  const { serves, electionMs, defect, reportsRoles, statesPromises } = node.profile;
   if (!serves) return [`The node does not serve: ${defect}.`];
   const lines = [`An election takes ${electionMs} ms.`, crashDecision(node, options)];
+  if (!reportsRoles) lines.push(GUESSED_LEADER);
+  else if (!statesPromises)
+    lines.push('Promises are not checked: no message has a "raft_promise".');
   const obstacle = node.checks.failover && failoverObstacle(node, options);
   if (obstacle) lines.push(`Failover is not checked: ${obstacle}.`);
   if (!node.program.canStall) lines.push('No goroutine is stalled: the program has no symbols.');
@@ -162,9 +167,16 @@ export function goProperty(
   { onLongRun, ...search }: Steering,
 ): PropertyUnderTest<unknown> {
   const { profile, checks } = node;
-  const { electionMs, startupMs } = profile;
+  const { electionMs, startupMs, statesPromises } = profile;
   const start: StartStore<GoCluster> = (world, plan, run) => {
-    const cluster = new GoCluster(node, world, plan.seed, run, profile.idle.heartbeats);
+    const cluster = new GoCluster(
+      node,
+      world,
+      plan.seed,
+      run,
+      profile.idle.heartbeats,
+      statesPromises,
+    );
     const subject = subjectOf(cluster, profile, plan);
     // A fault at time 0 targets the first election. Other plans begin when there is a leader.
     const isEarly = plan.faults.some(({ at }) => at === 0);
@@ -203,6 +215,7 @@ export function goProperty(
     optionalFaults: options.faults?.['stall'] === true ? [] : ['stall'],
     sentinel: { f: 'write', argument: '3' },
     hasGoroutines: true,
+    statesPromises,
     onLongRun,
     search: { ...search, isMeasured: true, ignoresHistories: !checks.linearizable },
   }) as PropertyUnderTest<unknown>;

@@ -6,6 +6,7 @@ import type { RunView } from '../invariants';
 import type { Member } from '../members';
 import type { Self } from '../memberViews';
 import { raftInvariants, type RaftState } from '../raftInvariants';
+import { RaftPromises } from '../raftPromises';
 import type { StoreEnvironment } from '../storeEnvironment';
 import type { CheckName, Checks } from './checks';
 import { Connections, senders } from './connections';
@@ -17,6 +18,7 @@ import {
   parseMessage,
   protocolError,
   reportedState,
+  reportedVote,
   type Body,
   type Message,
 } from './protocol';
@@ -37,6 +39,7 @@ interface GoNode {
   readonly process: GoProcess;
   isReady: boolean;
   state: RaftState;
+  hasReportedLog: boolean;
   /** The process that sent each RPC, by its node and `msg_id`. */
   readonly callers: Map<string, { readonly node: GoNode; isAnswered: boolean }>;
 }
@@ -60,11 +63,13 @@ export class GoCluster {
   /** The errors that each member has sent to clients. */
   readonly errors: ({ readonly count: number; readonly latest: string } | undefined)[] = [];
   traffic = new Traffic();
+  reportsRoles = false;
+  hasSentPromise = false;
   private readonly names: readonly string[];
   private readonly invariants = raftInvariants((state: RaftState) => state);
   private readonly connections: Connections;
   private isHandlingRequest = false;
-  private reportsRoles = false;
+  private readonly promises: RaftPromises | undefined;
 
   constructor(
     readonly setup: ClusterSetup,
@@ -73,11 +78,15 @@ export class GoCluster {
     private readonly run: RunView,
     /** The types of messages that only a leader sends, if they are known. */
     private readonly heartbeats: ReadonlySet<string> = new Set(),
+    checksPromises = false,
   ) {
     world.memberNoun = 'node';
     this.names = Array.from({ length: setup.count }, (_, id) => `n${id}`);
     this.disks = this.names.map(() => new Disk(setup.disk));
     this.connections = new Connections(this.names);
+    const fail = (violation: string): void => this.check('invariants', violation);
+    if (checksPromises)
+      this.promises = new RaftPromises([...this.names.keys()], world.events, fail);
     this.members = startMembers(setup.count, this.boot.bind(this), world, seed);
   }
 
@@ -97,9 +106,11 @@ export class GoCluster {
     const member = this.members[to]!;
     let unsubscribe: (() => void) | undefined;
     let isAnswered = false;
+    let serveRead: (() => void) | undefined;
     const { line, body, cancel } = this.connections.open(client, to, request, (reply, from) => {
       unsubscribe?.();
       isAnswered = true;
+      if (from === to && errorTextOf(reply) === undefined) serveRead?.();
       const message = {
         label: reply.type,
         body: this.traced(reply),
@@ -119,6 +130,8 @@ export class GoCluster {
         if (body.type === 'transfer' && this.mayLead(node)) world.events.report('transfer', to);
         if (body.type === 'take_snapshot' && this.mayLead(node))
           world.events.report('snapshot', to);
+        if (body.type === 'read' && this.setup.checks.linearizable)
+          serveRead = this.promises?.beginRead(to);
         this.isHandlingRequest = true;
         node.process.receive(line);
         this.isHandlingRequest = false;
@@ -163,13 +176,20 @@ export class GoCluster {
     const host = { self, member, world, disk, onLines, onExit };
     const process = (this.processes[id] = new GoProcess(instanceFor(setup.program, id), host));
     const state = { id, term: 0, isLeader: false, log: [], committed: 0 };
-    const node: GoNode = { process, isReady: false, state, callers: new Map() };
+    const node: GoNode = {
+      process,
+      isReady: false,
+      state,
+      hasReportedLog: false,
+      callers: new Map(),
+    };
     const init = { type: 'init', node_id: names[id], node_ids: names };
     const { line } = this.connections.open(senders.init, id, init, ({ type }) => {
       node.isReady = type === 'init_ok';
       if (isRestart) world.events.report('restart', id);
     });
     process.receive(line);
+    this.promises?.started(id);
     member.startsAtOnce = false;
     member.onCrash(() => {
       process.kill();
@@ -227,6 +247,10 @@ export class GoCluster {
       this.world.events.reportLeader(state.id, true);
     const verdict = this.invariants([state], this.run);
     if (verdict !== true) this.check('invariants', verdict);
+    // While a node recovers, it may report its state machine before it has read its log.
+    node.hasReportedLog ||= 'log' in body;
+    if (node.hasReportedLog)
+      this.promises?.observe({ ...state, vote: reportedVote(body, this.names) });
   }
 
   private respond({ id, name }: Member<GoNode>, message: Message): void {
@@ -244,6 +268,9 @@ export class GoCluster {
     const chainLength = sender.process.chainLength + 1;
     const [label, id] = [body.type || 'message', body.msg_id];
     this.check('quiescence', this.traffic.record(from, label, chainLength, world.time.now));
+    const promise = body.raft_promise;
+    this.hasSentPromise ||= Boolean(promise);
+    if (promise) this.promises?.sent(from, to.id, promise);
     const caller = sender.callers.get(`${to.id} ${body.in_reply_to}`);
     if (caller !== undefined) caller.isAnswered = true;
     // A restart closes connections, so no response can be mistaken for that of a reused `msg_id`.
@@ -259,6 +286,7 @@ export class GoCluster {
           callers.set(`${from} ${id}`, { node: sender, isAnswered: false });
         if (HANDOVER.test(label)) world.events.report('transfer', to.id);
         if (SNAPSHOT.test(label)) world.events.report('snapshot', to.id);
+        if (promise) this.promises?.arrived(from, to.id, promise);
         to.bound(() => process.receive(line, chainLength))();
       },
     );

@@ -24,6 +24,9 @@ export interface NodeProfile {
   readonly readBack: string | undefined;
   /** Whether all nodes of an idle cluster report the same applied index. */
   readonly converges: boolean;
+  readonly reportsRoles: boolean;
+  /** Whether messages state their Raft promises. */
+  readonly statesPromises: boolean;
   /** The optional requests that the node accepts. */
   readonly accepts: readonly string[];
   /** A failure during the measurement, which plans should then find and shrink. */
@@ -124,6 +127,13 @@ class Probe extends GoCluster {
     return `${rule}, but it printed ${lastLine}`;
   }
 
+  /** Returns the node that reports leading the latest term, or else guesses the busiest sender. */
+  leaderIn({ bySender, mostSent }: Traffic): number | undefined {
+    const leaders = this.nodes.map(({ state }) => state).filter(({ isLeader }) => isLeader);
+    const [latest] = leaders.sort((left, right) => right.term - left.term);
+    return latest?.id ?? (mostSent > 0 ? bySender.indexOf(mostSent) : undefined);
+  }
+
   /** Restarts every node with all of its files, and returns one that a node then reads. */
   async fileReadBack(waitMs: number): Promise<string | undefined> {
     for (const member of this.members) member.crash();
@@ -154,19 +164,20 @@ export async function measureNode(setup: ClusterSetup, signal?: AbortSignal): Pr
         idle: Traffic.idleOf([]),
         readBack: undefined,
         converges: false,
+        reportsRoles: false,
+        statesPromises: false,
         failsOver: true,
         accepts: [],
       };
       return { ...nothing, serves: false, startupMs: 0, electionMs: ELECTION_MS_DEFAULT, defect };
     }
-    const { bySender, mostSent } = await probe.wait(startupMs + 2000);
-    // A leader sends more messages than any of its followers.
-    probe.members[mostSent > 0 ? bySender.indexOf(mostSent) : seed % setup.count]!.crash();
+    const leader = probe.leaderIn(await probe.wait(startupMs + 2000));
+    probe.members[leader ?? seed % setup.count]!.crash();
     const electionMs = await probe.timeToWrite(Math.max(10 * startupMs, WAIT_MS_MIN));
     defect ??= probe.world.defect;
     failsOver &&= electionMs !== undefined || probe.hasEnded;
-    // Without heartbeats, the lost node need not have been the leader.
-    const leastMs = mostSent > 0 ? 0 : startupMs;
+    // The loss of a follower says nothing about the time of an election.
+    const leastMs = leader === undefined ? startupMs : 0;
     timings.push({ seed, startupMs, electionMs: Math.max(leastMs, electionMs ?? startupMs) });
   }
   const electionMs = Math.max(ELECTION_MS_MIN, median(timings.map((one) => one.electionMs)));
@@ -193,6 +204,8 @@ export async function measureNode(setup: ClusterSetup, signal?: AbortSignal): Pr
     electionMs,
     idle: Traffic.idleOf(periods),
     converges: calm.lag === undefined,
+    reportsRoles: calm.reportsRoles,
+    statesPromises: calm.hasSentPromise,
     defect: defect ?? calm.world.defect,
     accepts: [...accepts],
     readBack: await calm.fileReadBack(3 * electionMs),

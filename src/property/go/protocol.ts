@@ -2,6 +2,7 @@
 
 import { shortened } from '../../basics/words';
 import type { RaftState } from '../raftInvariants';
+import type { RaftPromise } from '../raftPromises';
 import { TestMistake } from '../testMistake';
 import type { OperationResponse, Request } from '../vocabulary';
 
@@ -9,6 +10,7 @@ export type Body = Record<string, unknown> & {
   type: string;
   msg_id?: number;
   in_reply_to?: number;
+  raft_promise?: RaftPromise | null;
 };
 
 export interface Message {
@@ -63,6 +65,15 @@ export function responseOf(f: string, body: Body): OperationResponse {
   if (f === 'cas' && (code === KEY_MISSING || code === COMPARISON_FAILED))
     return { outcome: 'fail', value: false };
   return { outcome: definiteErrors.includes(code) ? 'fail' : 'info', error: errorText(body) };
+}
+
+/** Returns the id of the node that a report names as its vote; null if it has not voted. */
+export function reportedVote(body: Body, names: readonly string[]): RaftState['vote'] {
+  const { vote } = body;
+  if (vote === undefined) return undefined;
+  if (vote === null || vote === '') return null;
+  if (names.includes(vote as string)) return names.indexOf(vote as string);
+  throw protocolError(`must report a "vote" of ${names.join(', ')} or ""`, JSON.stringify(body));
 }
 
 /** Applies a report. A missing number is 0, because Go's `omitempty` leaves zeros out. */
