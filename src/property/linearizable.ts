@@ -273,7 +273,7 @@ function resolveOptions<State, Store>(
     operations: operationNames,
     faults: sizes.faults > 0 ? required : [],
     marks: [...Object.keys(sometimes), ...marks],
-    hasInvariants: Boolean(options.always ?? options.eventually),
+    hasInvariants: marks.length > 0 || Boolean(options.always ?? options.eventually),
     isReported: Boolean(options.report),
   });
   const run = { ...options, numRuns: options.numRuns ?? defaults.numRuns };

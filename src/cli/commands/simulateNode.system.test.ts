@@ -30,7 +30,9 @@ describeWithGo('crucible simulate --node', (scratch) => {
     const { verdict, faults, marks } = JSON.parse(stdout) as Reached & { verdict: string };
     expect([verdict, status]).toEqual(['ok', 0]);
     const expected = [
+      'blocked',
       'crash',
+      'crashAtPromise',
       'leaderLoss',
       'outage',
       'stall',

@@ -67,6 +67,17 @@ describeWithGo('a Go node', (scratch) => {
     expect(accepts).toEqual([]);
   });
 
+  it('loses its reported leader while it is measured, or else gets a warning', async () => {
+    const guessed = await measure('busy follower');
+    const reported = await measure('busy follower and roles');
+    // Only the loss of n0 stops the writes.
+    expect([guessed.profile.failsOver, reported.profile.failsOver]).toEqual([true, false]);
+    expect(decisionsOf(guessed, {}).join()).toContain('the leader is guessed');
+    expect(decisionsOf(reported, {}).join()).not.toContain('the leader is guessed');
+    const { marks } = await checkMeasuredNode(reported, { examples, numRuns: 1 });
+    expect(marks['n0 leads']).toBe(1);
+  });
+
   it('elects a leader although all its timeouts are equal', async () => {
     expect((await check('equal timeouts', { numRuns: 40 })).runs).toBe(40);
   });
@@ -134,6 +145,7 @@ describeWithGo('a Go node', (scratch) => {
     ['lag', /^a node never catches up: the applied indexes are still 1, 0, 0/],
     ['diverge', /^state machines differ at applied index 1/],
     ['two leaders', /^term 1 has two leaders/],
+    ['false promise', /^node \d has forgotten its vote for node 1 in term 1/],
   ])('fails with the bug "%s"', async (mode, message) => {
     await expect(check(mode, { examples })).rejects.toThrow(message);
   });
@@ -152,6 +164,8 @@ describeWithGo('a Go node', (scratch) => {
     ['print', /not a Maelstrom message.*\nstarting$/],
     ['service', /"lin-kv".*no Maelstrom service/],
     ['bad report', /must report a "role" with an integer "term"/],
+    ['bad vote', /must report a "vote" of n0, n1, n2 or ""/],
+    ['promise without a log', /must report its term and log before its first vote/],
     ['socket', /Sockets are not available/],
   ])('gets an explanation for the mistake "%s"', async (mode, message) => {
     await expect(check(mode)).rejects.toThrow(message);

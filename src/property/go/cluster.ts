@@ -240,6 +240,9 @@ export class GoCluster {
   }
 
   private observe(node: GoNode, body: Body): void {
+    const { mark } = body;
+    if (typeof mark === 'string' && !('role' in body || 'state' in body))
+      return this.run.mark(mark);
     const before = node.state;
     const state = (node.state = reportedState(before, body));
     this.reportsRoles ||= 'role' in body;

@@ -41,6 +41,9 @@ func main() {
 			if mode == "equal timeouts" {
 				go campaign(m.Dest)
 			}
+			if strings.HasPrefix(mode, "busy follower") {
+				go chatter(m.Dest)
+			}
 		case kind == "vote":
 			isElected = isElected || time.Since(campaigned) > 3*time.Millisecond
 			continue
@@ -97,6 +100,18 @@ func campaign(self string) {
 		for _, peer := range []string{"n0", "n1", "n2"} {
 			send(self, peer, fields{"type": "vote"})
 		}
+	}
+}
+
+// chatter makes n1 the busiest sender, although n0 is the leader.
+func chatter(self string) {
+	if self == "n0" && mode == "busy follower and roles" {
+		send(self, "observer", fields{"role": "leader", "term": 1})
+		send(self, "observer", fields{"mark": "n0 leads"})
+	}
+	for self == "n1" {
+		time.Sleep(time.Second)
+		send(self, "n2", fields{"type": "vote"})
 	}
 }
 
@@ -160,6 +175,15 @@ func misbehave() {
 		send("n0", "lin-kv", fields{"type": "read"})
 	case "bad report":
 		send("n0", "observer", fields{"role": "leader"})
+	case "false promise", "bad vote", "promise without a log":
+		report := fields{"role": "follower", "term": 1, "vote": "", "log": []int{}}
+		if mode == "bad vote" {
+			report["vote"] = 1
+		} else if mode == "promise without a log" {
+			delete(report, "log")
+		}
+		send("n0", "observer", report)
+		send("n0", "n1", fields{"type": "vote", "raft_promise": fields{"type": "vote", "term": 1}})
 	case "two leaders":
 		send("n0", "observer", fields{"role": "leader", "term": 1})
 	case "socket":
