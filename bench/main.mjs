@@ -14,7 +14,7 @@ const benches = {
   listAppend: "the check of Jepsen's list-append histories",
   memory: 'memory of the reference and of etcd under gigabytes of writes',
   models: 'ten-line models compared with the built-in ones',
-  planted: "which bugs the searches find when they are planted in etcd's Raft library",
+  planted: 'which bugs in Raft libraries the searches reach, and which they notice',
   property: 'property tests compared with fc.scheduler, and on planted bugs',
   reports: "reports of etcd's robustness suite, compared with etcd's checker",
   screenshot: "the README's picture of a report, made from a stored run",
