@@ -2,7 +2,7 @@
 
 import { raftTest } from '../../properties/propertyApi/protocols';
 import { exampleRaft, type ExampleRaftNode } from '../../properties/propertyApi/stores/raft';
-import { linearizable, type Reached, type RunView, type WrittenFault } from '.';
+import { linearizable, raftInvariants, type Reached, type RunView, type WrittenFault } from '.';
 import { propertyFailureOf } from './testing';
 
 const search = { seed: 1, shrinks: false, diagram: false } as const;
@@ -66,6 +66,18 @@ it('only nodes that state their promises get the faults for them', async () => {
   const plain = await faultsOf({ nodes: { count: 3, start: correct.nodes.start } });
   const gentle = await faultsOf({ faults: { crash: false, late: false } });
   expect([...plain, ...gentle].filter((fault) => added.includes(fault))).toEqual([]);
+});
+
+it('a saved seed of a test without promises still gives its plan', async () => {
+  const { start } = raftTest({ bug: 'the log match ignores the term' }, { count: 3 }).nodes;
+  const always = raftInvariants((node: ExampleRaftNode) => ({
+    ...exampleRaft.stateOf(node),
+    id: node.id,
+  }));
+  const test = linearizable({ ...correct, nodes: { count: 3, start }, always, path: '0' });
+  const { plan, message } = await propertyFailureOf(test);
+  expect(plan.seed).toBe(527_185);
+  expect(message).toContain('agree on the term of entry 3, but differ in entry 2');
 });
 
 it('nodes whose membership changes must report their voters', async () => {
