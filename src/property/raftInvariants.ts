@@ -30,6 +30,8 @@ export interface RaftState {
   readonly vote?: number | null | undefined;
   /** For `nodes.raft`: the voters, if they change. In a joint configuration, the new ones. */
   readonly voters?: readonly number[] | undefined;
+  /** For `nodes.raft`: whether each read waits for a majority, and so relies on no lease. */
+  readonly confirmsReads?: boolean | undefined;
 }
 
 export interface RaftEntry {

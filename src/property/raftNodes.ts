@@ -60,12 +60,6 @@ export class RaftNodes<Message, Node> {
     }
   }
 
-  sent(from: number, to: number, message: Message): RaftPromise | undefined {
-    const promise = this.options.promiseOf(message);
-    if (promise) this.promises.sent(from, to, promise);
-    return promise;
-  }
-
   requested(node: number, { f }: Request, id: number): void {
     if (this.cluster.checksReads && (f === 'get' || f === 'read'))
       this.reads.set(id, { node, serve: this.promises.beginRead(node) });

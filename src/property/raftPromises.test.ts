@@ -26,8 +26,8 @@ function sends(from: number, to: number, promise: RaftPromise): Step {
   return (promises) => promises.sent(from, to, promise);
 }
 
-const delivers: typeof sends = (...message) =>
-  all(sends(...message), (promises) => promises.arrived(...message));
+const delivers: typeof sends = (from, to, promise) => (promises) =>
+  promises.sent(from, to, promise)();
 const votes = (from: number, to: number, term: number): Step =>
   delivers(from, to, { type: 'vote', term });
 const acks = (from: number, to: number, term: number, index: number): Step =>
@@ -159,6 +159,12 @@ const cases: readonly (readonly [message: string, before: Step, bad: Step, good:
   ],
   ['falls from 1 to 0', follows(0, 1, [1], committed), follows(0, 1, [1]), restarts(0, 1, [1])],
   ['before it has committed an entry of that term', inherited, reads(), reads(established)],
+  [
+    'no majority has confirmed',
+    all(acked, leads(0, 1, [1], { confirmsReads: true })),
+    (promises) => reads(promises.sent(1, 0))(promises),
+    reads(acks(1, 0, 1, 0)),
+  ],
   ['term 2 had committed before it arrived', acked, all(overtaken, reads()), reads(overtaken)],
 ];
 

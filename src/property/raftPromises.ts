@@ -63,6 +63,9 @@ export class RaftPromises {
   private readonly committedTerms: (number | undefined)[] = [];
   /** The highest index that some leader has had the right to commit. */
   private committable = 0;
+  private messageCount = 0;
+  /** By receiver and sender, the number of the latest message that has arrived. */
+  private readonly heard: (number[] | undefined)[] = [];
   private latestElectedTerm = -1;
   private latestCommittingTerm = -1;
 
@@ -95,7 +98,18 @@ export class RaftPromises {
     for (const promised of this.terms.values()) this.checkEntries(state, promised);
   }
 
-  sent(from: number, to: number, promise: RaftPromise): void {
+  /** Notes any message between nodes. Returns a function to call when it arrives. */
+  sent(from: number, to: number, promise?: RaftPromise | null): () => void {
+    const number = ++this.messageCount;
+    if (promise) this.promised(from, to, promise);
+    return () => {
+      const heard = (this.heard[to] ??= []);
+      heard[from] = Math.max(heard[from] ?? 0, number);
+      if (promise) this.arrived(from, to, promise);
+    };
+  }
+
+  private promised(from: number, to: number, promise: RaftPromise): void {
     requireValid(promise);
     const { type, term } = promise;
     const state = this.states[from];
@@ -114,7 +128,7 @@ export class RaftPromises {
     this.checkTermAndVote(state);
   }
 
-  arrived(from: number, to: number, promise: RaftPromise): void {
+  private arrived(from: number, to: number, promise: RaftPromise): void {
     const term = this.termOf(promise.term);
     if (promise.type === 'vote') term.arrivedVotes[from] = to;
     if (promise.type !== 'ack' || term.leader?.id !== to) return;
@@ -124,7 +138,7 @@ export class RaftPromises {
 
   /** Notes that a read arrives at a node. Returns a function to call when the node serves it. */
   beginRead(id: number): () => void {
-    const { latestCommittingTerm } = this;
+    const { latestCommittingTerm, messageCount } = this;
     const asked = this.states[id];
     return () => {
       const state = this.states[id];
@@ -137,6 +151,11 @@ export class RaftPromises {
       // A leader that has committed all entries of earlier terms cannot miss any.
       else if (!isEstablished && this.leaderTermAt(leader!, state.committed + 1) !== state.term)
         this.fail(`${read} before it has committed an entry of that term`);
+      if (state.confirmsReads !== true || String(asked.voters) !== String(state.voters)) return;
+      const hasConfirmed = (voter: number): boolean =>
+        voter === id || (this.heard[id]?.[voter] ?? 0) > messageCount;
+      if (!isMajority(state.voters ?? this.initialVoters, hasConfirmed))
+        this.fail(`${read}, but no majority has confirmed that since the read arrived`);
     };
   }
 

@@ -218,11 +218,12 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
     }
     const sent = this.guarded(message);
     const label = this.world.trace.isRecording ? this.describeMessage(sent) : '';
-    const promise = this.raft?.sent(from.id, to, sent);
+    const promise = this.options.raft?.promiseOf(sent);
+    const onArrival = this.raft?.promises.sent(from.id, to, promise);
     const type = typeOf(sent) ?? promise?.type ?? 'message';
     this.world.send({ label, type, from: from.id, to, isOrphaned: () => !receiver.isUp }, () => {
       if (!receiver.isUp) return;
-      if (promise) this.raft!.promises.arrived(from.id, to, promise);
+      onArrival?.();
       receiver.bound(() => this.deliver(receiver, sent, from.id))();
     });
   }

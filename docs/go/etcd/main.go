@@ -185,6 +185,6 @@ func (n *node) report() {
 	}
 	Send("observer", map[string]any{
 		"role": status.RaftState.String(), "term": status.GetTerm(), "vote": vote,
-		"log": terms, "dropped": first - 1, "commit": status.GetCommit(),
+		"log": terms, "dropped": first - 1, "commit": status.GetCommit(), "confirms_reads": true,
 	})
 }

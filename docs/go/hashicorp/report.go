@@ -33,7 +33,7 @@ func reporter(node *raft.Raft, logs *store) func() {
 		}
 		state := Encode(map[string]any{
 			"role": node.State().String(), "term": node.CurrentTerm(), "vote": string(vote),
-			"log": terms, "dropped": dropped, "commit": node.CommitIndex(),
+			"log": terms, "dropped": dropped, "commit": node.CommitIndex(), "confirms_reads": true,
 		})
 		if !bytes.Equal(state, latest) {
 			latest = state

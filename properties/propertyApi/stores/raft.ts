@@ -64,7 +64,8 @@ type Message = { readonly term: number } & (
 
 export const exampleRaft: RaftOptions<Message, ExampleRaftNode> = {
   stateOf: ({ term, role, vote = null, log, commit, voters }) => {
-    return { term, isLeader: role === 'leader', vote, log, committed: commit, voters };
+    const isLeader = role === 'leader';
+    return { term, isLeader, vote, log, committed: commit, voters, confirmsReads: true };
   },
   promiseOf: (message) => {
     const { type, term } = message;

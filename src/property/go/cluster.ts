@@ -273,7 +273,7 @@ export class GoCluster {
     this.check('quiescence', this.traffic.record(from, label, chainLength, world.time.now));
     const promise = body.raft_promise;
     this.hasSentPromise ||= Boolean(promise);
-    if (promise) this.promises?.sent(from, to.id, promise);
+    const onArrival = this.promises?.sent(from, to.id, promise);
     const caller = sender.callers.get(`${to.id} ${body.in_reply_to}`);
     if (caller !== undefined) caller.isAnswered = true;
     // A restart closes connections, so no response can be mistaken for that of a reused `msg_id`.
@@ -289,7 +289,7 @@ export class GoCluster {
           callers.set(`${from} ${id}`, { node: sender, isAnswered: false });
         if (HANDOVER.test(label)) world.events.report('transfer', to.id);
         if (SNAPSHOT.test(label)) world.events.report('snapshot', to.id);
-        if (promise) this.promises?.arrived(from, to.id, promise);
+        onArrival?.();
         to.bound(() => process.receive(line, chainLength))();
       },
     );

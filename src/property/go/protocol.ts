@@ -90,6 +90,7 @@ export function reportedState(before: RaftState, body: Body): RaftState {
   }
   return {
     ...before,
+    ...(body['confirms_reads'] === true && { confirmsReads: true }),
     ...(role !== undefined && { term, isLeader: /leader$/i.test(role as string) }),
     ...(state !== undefined && { applied: index, stateMachine: state }),
     ...(log !== undefined && { log: terms.map((term) => ({ term })), dropped, committed: commit }),
