@@ -47,6 +47,9 @@ func (s *store) save(c change) error {
 func (s *store) StoreLog(entry *raft.Log) error  { return s.StoreLogs([]*raft.Log{entry}) }
 func (s *store) StoreLogs(all []*raft.Log) error { return s.save(change{Entries: all}) }
 func (s *store) DeleteRange(from, to uint64) error {
+	if from == 0 { // The log is empty, and the last index of InmemStore would underflow.
+		return nil
+	}
 	return s.save(change{Deleted: []uint64{from, to}})
 }
 func (s *store) Set(key, value []byte) error          { return s.save(change{Key: key, Value: value}) }
