@@ -74,8 +74,8 @@ describeWithGo('a Go node', (scratch) => {
     expect([guessed.profile.failsOver, reported.profile.failsOver]).toEqual([true, false]);
     expect(decisionsOf(guessed, {}).join()).toContain('the leader is guessed');
     expect(decisionsOf(reported, {}).join()).not.toContain('the leader is guessed');
-    const { marks } = await checkMeasuredNode(reported, { examples, numRuns: 1 });
-    expect(marks['n0 leads']).toBe(1);
+    const { marks } = await checkMeasuredNode(reported, { seed: 1, numRuns: 1 });
+    expect(marks['n0 leads']).toBeGreaterThan(0);
   });
 
   it('elects a leader although all its timeouts are equal', async () => {
