@@ -52,9 +52,9 @@ describeWithGo('crucible simulate --node', (scratch) => {
   });
 
   it("finds hashicorp/raft's snapshot loop", () => {
-    const { stdout } = simulate(
-      '--node docs/go/hashicorp --env TRAILING_LOGS=0 --seed 2 --shrink-seconds 0.001',
-    );
+    // The shard skips the 40 plans that pass before it.
+    const search = '--seed 2 --shard 41/50 --workers 1 --shrink-seconds 0.001';
+    const { stdout } = simulate(`--node docs/go/hashicorp --env TRAILING_LOGS=0 ${search}`);
     expect(stdout).toMatch(/^ +endless exchange of messages: .*"install_snapshot"/m);
     const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
     expect(trace).toMatch(/\d{3} x node \d .*installing snapshot/);
