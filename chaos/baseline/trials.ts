@@ -2,6 +2,8 @@
  * Tries the findings that no search has decided on the other build: by their plan, or else by their
  * check and seed. Both builds get the same runs, in turn, so that a busy machine favours neither.
  */
+import { once } from 'node:events';
+
 import type { Finding } from '../../models';
 import { bySeverity } from '../../models/findingKinds';
 import type { PropertyResult } from '../../reports';
@@ -65,6 +67,7 @@ export class Trials {
   private readonly lanes = new Map<string | undefined, Suspect[]>();
   private readonly work: Promise<void>[] = [];
   private readonly turns = new Turns();
+  private readonly testsEnd = new AbortController();
   private readonly grounds: Pair<Ground>;
 
   constructor(private readonly options: TrialOptions) {
@@ -89,6 +92,7 @@ export class Trials {
 
   /** Returns a trial for each of the target's failures, and for the baseline's own. */
   async decide(results: Pair<Results>): Promise<readonly Trial[]> {
+    this.testsEnd.abort();
     const has = (side: Side, finding: Finding): boolean =>
       results[side].some((one) => isSame(one, finding));
     const old = results.baseline.filter(({ finding }) => finding && !has('target', finding));
@@ -158,6 +162,10 @@ export class Trials {
     for (let count = 0; count < planRuns.failuresMin; count++) await run(other);
     const isOfOtherRunner = shows.symptom === undefined || shows.situation !== undefined;
     while (this.isOpen(suspect, planRuns)) {
+      // A plan that does not fail again must not take the time of the tests that are still running.
+      const testing = AbortSignal.any([this.testsEnd.signal, signal]);
+      const isRare = tallies[finder].failures === 0 && tallies[finder].runs >= rareOneIn.early;
+      if (isRare && !testing.aborted) await once(testing, 'abort');
       await allSettled([run(other), run(finder)], signal);
       // Another runner has found this defect, and the checks of a plan may not see it.
       if (isOfOtherRunner && tallies.target.failures + tallies.baseline.failures === 0)

@@ -2,8 +2,7 @@
  * Asks the other build of a comparison about a failure, before any time goes to shrinking it. Both
  * builds get the same plan and the same question, so that neither is favoured.
  */
-import type { BuildRuns } from '../../../models/check';
-import { isSevere } from '../../../models/check';
+import { isSevere, type BuildRuns } from '../../../models/check';
 import { beside } from '../../quiet';
 import { settleAll } from '../../wait';
 import type { Failure } from '../run/failure';

@@ -87,15 +87,22 @@ export class Register {
    */
   countsAgain(found: Counterexample, hasTime = false, mayBeRegression = false): boolean {
     const isSame = (one: Result): boolean => isIdentical(signsOf(one), found.failure, one.failure);
-    const standsFor = (one: Result): boolean =>
-      mayBeRegression && !isRegression(one) ? isSame(one) : resembles(one, found);
+    // The run fails in any case, so its time is better spent on other symptoms.
+    const mayBeSame = (one: Result): boolean =>
+      !one.trigger && !one.failure.crash && one.failure.symptom === found.failure.symptom;
+    const standsFor = (one: Result): boolean => {
+      if (!mayBeRegression) return resembles(one, found);
+      return isRegression(one) ? resembles(one, found) || mayBeSame(one) : isSame(one);
+    };
     const form = this.forms.find(standsFor);
     const defect =
       this.shared.find((one) => !one.failure.crash && isSame(one)) ??
       this.defects.find(standsFor) ??
       (form && this.causeOf(form));
     if (defect === undefined) return false;
-    if (defect.knownBy === undefined && this.isWorthExamining(defect, found, hasTime)) return false;
+    const mayRecheck = hasTime && !isRegression(defect);
+    if (defect.knownBy === undefined && this.isWorthExamining(defect, found, mayRecheck))
+      return false;
     this.count(defect, [titleOf(found.failure)]);
     return true;
   }
