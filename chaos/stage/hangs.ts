@@ -8,7 +8,7 @@ import { waitForService } from '../service';
 import type { RunningCluster } from '../target';
 import { untilAborted } from '../wait';
 import { hasResponse, type Session } from './session';
-import { violation, type FailVerdict } from './test';
+import { violation, type FailVerdict } from './verdict';
 
 export type Probe = (
   client: EtcdClient,

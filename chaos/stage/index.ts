@@ -10,7 +10,14 @@ export type { WriteOptions } from './writer';
 export { clusterOptionsOf, isInProfile, notRunResult, runTest } from './runTest';
 export { stoppedResult, stopReasonOf } from './runTest';
 export type { TestRun, RunTestOptions } from './runTest';
-export { violation, hasTag, pass, suspiciousVerdict, unconfirmedVerdict, noVerdict } from './test';
-export { withoutProof } from './test';
-export type { MakeCluster, ProvenFinding } from './test';
-export type { FailVerdict, ClusterTest, TestVerdict, RunSettings, TestContext } from './test';
+export { hasTag } from './test';
+export type { ClusterTest, MakeCluster, RunSettings, TestContext } from './test';
+export {
+  noVerdict,
+  pass,
+  suspiciousVerdict,
+  unconfirmedVerdict,
+  violation,
+  withoutProof,
+} from './verdict';
+export type { FailVerdict, ProvenFinding, TestVerdict } from './verdict';

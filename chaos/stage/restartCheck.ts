@@ -7,8 +7,8 @@ import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
 import { isUnsupported, type EtcdClient } from '../../src/client';
 import { kinds } from '../plans/format/kinds';
 import { Undecided, unlessUnsupported, Unsupported } from './errors';
-import { hasResponse, type Session } from './session';
-import { violation, type FailVerdict, type TestVerdict } from './test';
+import { hasResponse, type ComparedKeys, type Session } from './session';
+import { violation, type FailVerdict, type TestVerdict } from './verdict';
 import { WrittenState, type Mismatch, type Read } from './writtenState';
 
 /** Some stores can list only the keys of Kubernetes, and no leases. */
@@ -16,7 +16,6 @@ const ranges = {
   all: { key: '\0', end: '\0' },
   kubernetes: { key: '/registry/', end: '/registry0' },
 };
-export type ComparedKeys = keyof typeof ranges;
 
 /** A member that is right after this time was only stale, which other tests report. */
 const CATCH_UP_MS = 2_000;

@@ -17,8 +17,10 @@ import { MemberCrash, Undecided, Unsupported } from './errors';
 import { disablingCrash } from './liveness';
 import { Recordings } from './recordings';
 import { RequestLog } from './requestLog';
-import type { ComparedKeys, RestartCheck } from './restartCheck';
 import { traceOf, describeSent, type TraceStep, type StepMark } from './trace';
+import type { WrittenState } from './writtenState';
+
+export type ComparedKeys = 'all' | 'kubernetes';
 
 export interface StageOptions {
   /** Name of the history in reports. */
@@ -77,7 +79,7 @@ export class Session {
   /** Member names by the member id in responses; empty for stores without ids. */
   readonly memberNames = new Map<bigint, string>();
   /** Set if the options have `comparedKeys`. */
-  restartCheck: RestartCheck | undefined;
+  restartCheck: { readonly written: WrittenState; readonly due: Set<string> } | undefined;
   protected readonly closing = new AbortController();
   protected readonly connections: EtcdClient[] = [];
   private readonly actions: TraceStep[] = [];

@@ -45,6 +45,7 @@ import { Writer, type WriteOptions } from './writer';
 const EXIT_POLL_MS = 250;
 
 export class Stage extends Session implements AsyncDisposable {
+  declare restartCheck: RestartCheck | undefined;
   readonly faults: StageFaults;
   readonly writer: Writer;
   /** Remarks for the report. */

@@ -18,7 +18,7 @@ import { describeHang, findHangs, type Hang, type HangOptions, type Probe } from
 import { lastRequests, precedingRequest } from './lastRequests';
 import { hasResponse } from './session';
 import type { Stage } from './stage';
-import type { ProvenFinding } from './test';
+import type { ProvenFinding } from './verdict';
 
 export interface Incident extends ProvenFinding {
   readonly member: string;

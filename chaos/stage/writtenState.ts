@@ -6,8 +6,15 @@
  */
 import { describeKv } from '../../models/etcd/etcdDescribe';
 import type { EtcdClient } from '../../src/client';
-import { covers, executedBy, leavesOf, op } from '../../src/history';
-import type { EtcdKeyValue, EtcdRequest, OutputOf } from '../../src/history';
+import {
+  covers,
+  executedBy,
+  leavesOf,
+  op,
+  type EtcdKeyValue,
+  type EtcdRequest,
+  type OutputOf,
+} from '../../src/history';
 
 /** Sends a request to one member, and throws unless it succeeds. */
 export type Read = <Request extends EtcdRequest>(

@@ -78,7 +78,7 @@ export class Model {
   hasGaps: boolean;
   /** How many responses were compared. */
   comparedCount = 0;
-  /** The revision of the state that was last adopted, before which all is unknown; 0 if none was. */
+  /** The revision of the last adopted state, before which all is unknown; 0 if there is none. */
   adoptedAt = 0;
   readonly retention: Retention;
   private candidates: readonly Candidate[] = [{ state: emptyState(), pending: [] }];

@@ -34,7 +34,7 @@ import { ContentsReader } from './contents';
 import { mayWrite } from './expected';
 import { CaseFailure, isAboutPermissions, type Failure } from './failure';
 import { FaultSteps } from './faultSteps';
-import { finalReads, isLeaseId } from './finalReads';
+import { finalReads } from './finalReads';
 import { disturbsCluster, firstGroupOf } from './groups';
 import { Inspection } from './inspection';
 import { Members } from './members';
@@ -45,6 +45,7 @@ import { Probes } from './probes';
 import { Declined, rebuild } from './rebuild';
 import { Requester } from './requester';
 import type { ModelOptions } from './responses';
+import { probeRevocation, revokeLeases } from './revocation';
 import { EXIT_DELAY_MS, type Scene } from './scene';
 import { tryUnsafeChanges } from './unsafeChanges';
 import { SETTLE_MS } from './watchAudit';
@@ -137,11 +138,12 @@ class Case {
     scene.lines.push(describeCluster(plan.cluster));
     for (const name of featuresOfCluster(plan.cluster)) scene.used.add(name);
     try {
-      await using _contention = this.requester.contention;
+      await using contention = this.requester.contention;
       await this.begin();
       while (this.stepCount < plan.steps.length) await this.runGroup();
       await scene.observer?.beforeStep(this.stepCount, scene);
-      await this.calmDown();
+      await this.faultSteps.recover({ f: 'recover' });
+      await contention.finish();
       await this.checkAll();
       this.assertNoDeviation();
     } catch (error) {
@@ -248,17 +250,12 @@ class Case {
     });
   }
 
-  /** A plan that ends here shows such a failure in its final checks, so shrinking must run those. */
+  /** A shorter plan shows such a failure in its final checks, so shrinking must run those. */
   private async asCheck(check: () => Promise<void>): Promise<void> {
     this.phase = 'checks';
     await check();
     this.noteDeviations();
     this.phase = 'steps';
-  }
-
-  private async calmDown(): Promise<void> {
-    await this.faultSteps.recover({ f: 'recover' });
-    await this.requester.contention.finish();
   }
 
   private request(addressed: Addressed): Promise<void> {
@@ -314,7 +311,8 @@ class Case {
       case 'check':
         return scene.sleep(SETTLE_MS).then(() => this.checkWatches(true));
       case 'compare':
-        await this.calmDown();
+        await this.faultSteps.recover({ f: 'recover' });
+        await this.requester.contention.finish();
         return this.asCheck(() => this.checkState());
       case 'until':
         return this.requester.until(step.key, step.isGone === true);
@@ -355,14 +353,14 @@ class Case {
       for (const learner of members.withRole('learner')) await membership.promote(learner);
     }
     await this.checkState();
-    if (options.isLive) return this.revokeLeases();
+    if (options.isLive) return revokeLeases(scene, 0, this.requester.created);
     await this.background.assertKept(members.serving[0]!);
     this.history.check(this.model, this.isKnown);
     if (options.lastPhase === 'checks')
       return scene.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
     this.phase = 'probes';
     if (members.serving.length > 1 && scene.uses('leases') && !options.isKubernetes)
-      await this.probeRevocation();
+      await probeRevocation(scene, members.serving, this.requester.created, this.contents);
     await new Probes(scene, members, this.watches, options.limits).run();
     await this.bulkLeases.assertExpired(members.serving);
     scene.assertAlive();
@@ -380,27 +378,6 @@ class Case {
     const { scene, watches, model } = this;
     watches.read(true);
     if (model.isOn) await checkWatches(scene, watches.all, model, isCalm, this.isKnown);
-  }
-
-  /** Only its revocation shows which keys a follower has attached to a lease. */
-  private async probeRevocation(): Promise<void> {
-    await this.revokeLeases();
-    await this.contents.assertAgreement(this.members.serving).catch((error: Error) => {
-      if (!(error instanceof CaseFailure)) throw error;
-      const request = { f: 'leaseRevoke', value: { lease: '1' } } as const;
-      throw new CaseFailure({ ...error.failure, request }, error.sinceMs, error.correct);
-    });
-  }
-
-  private async revokeLeases(): Promise<void> {
-    const { scene, members, requester, options } = this;
-    for (const lease of [...requester.created].filter(isLeaseId)) {
-      const reply = await scene.sendPlanned(members.serving[0]!, {
-        f: 'leaseRevoke',
-        value: { lease },
-      });
-      if (reply.type === 'served' && !options.isLive) scene.lines.push(`revoke lease ${lease}`);
-    }
   }
 
   private async endingOf(error: Error): Promise<Ending> {

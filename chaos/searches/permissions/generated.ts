@@ -77,7 +77,7 @@ async function searchOn(
   // With several members, a plan depends on the situation's options and cannot be replayed alone.
   const hasPlans = names.length === 1;
   const draw = drawing(plans, random);
-  let lacksSnapshot = situation.clusterOptions?.snapshotCount !== undefined;
+  let lacksSnapshot = 'snapshotCount' in { ...situation.clusterOptions };
   const onResult = ({ used }: CaseResult): void => {
     lacksSnapshot &&= !used.has('snapshot');
   };

@@ -2,7 +2,7 @@
 
 import type { RunningCluster } from '../../target';
 import { wholeLog } from '../../targets/logFiles';
-import { withoutProof, type TestVerdict } from '../test';
+import { withoutProof, type TestVerdict } from '../verdict';
 
 const installLines = [
   /"msg":"applied snapshot"/, // etcd with the zap logger

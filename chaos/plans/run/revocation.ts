@@ -1,0 +1,31 @@
+/** Revokes the leases that a case has `created`, among whose names are also those of users. */
+import type { ContentsReader } from './contents';
+import { CaseFailure } from './failure';
+import { isLeaseId } from './finalReads';
+import type { Scene } from './scene';
+
+export async function revokeLeases(
+  scene: Scene,
+  member: number,
+  created: ReadonlySet<string>,
+): Promise<void> {
+  for (const lease of [...created].filter(isLeaseId)) {
+    const reply = await scene.sendPlanned(member, { f: 'leaseRevoke', value: { lease } });
+    if (reply.type === 'served') scene.lines.push(`revoke lease ${lease}`);
+  }
+}
+
+/** Only its revocation shows which keys a follower has attached to a lease. */
+export async function probeRevocation(
+  scene: Scene,
+  members: readonly number[],
+  created: ReadonlySet<string>,
+  contents: ContentsReader,
+): Promise<void> {
+  await revokeLeases(scene, members[0]!, created);
+  await contents.assertAgreement(members).catch((error: Error) => {
+    if (!(error instanceof CaseFailure)) throw error;
+    const request = { f: 'leaseRevoke', value: { lease: '1' } } as const;
+    throw new CaseFailure({ ...error.failure, request }, error.sinceMs, error.correct);
+  });
+}
