@@ -6,7 +6,7 @@ import { promiseEvents, type PromiseEvent } from './clusterEvents';
 import type { BuiltInFaultDefinition } from './faultDefinition';
 import type { MessageFault, MessageFilter } from './storeEnvironment';
 
-interface Blockage {
+export interface Blockage {
   /** A type of message, or a number n for the type that appears after n other types. */
   readonly type: string | number;
   readonly how: MessageFault;
@@ -63,7 +63,7 @@ export const blocked: BuiltInFaultDefinition<Blockage> = {
   },
 };
 
-interface PromiseCrash {
+export interface PromiseCrash {
   readonly type: PromiseEvent;
   /** Number of such promises that each cause a crash. Default 1. */
   readonly times?: number;
