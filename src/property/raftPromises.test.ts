@@ -118,6 +118,12 @@ const cases: readonly (readonly [message: string, before: Step, bad: Step, good:
     all(follows(1, 2, [1, 1]), acks(1, 0, 2, 2)),
     established,
   ],
+  [
+    'acknowledges entry 2 to node 0 in term 1',
+    all(acked, follows(0, 2, [1]), votes(0, 2, 2), leads(2, 2, [1, 2])),
+    acks(1, 0, 1, 2),
+    all(follows(1, 1, [1, 2]), acks(1, 0, 1, 2), follows(1, 2, [1, 2])),
+  ],
   ['that node does not lead this term', acked, acks(1, 2, 1, 1), acks(1, 2, 1, 0)],
   ['node 1 has lost entry 1', acked, restarts(1, 1, []), restarts(1, 1, [], { dropped: 1 })],
   [

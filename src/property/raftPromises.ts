@@ -163,6 +163,11 @@ export class RaftPromises {
     return getOrInsert(this.terms, term, () => new Term());
   }
 
+  private leadersAfter(term: number): readonly RaftState[] {
+    const leaders = [...this.terms.values()].flatMap(({ leader }) => leader ?? []);
+    return leaders.filter((leader) => leader.term > term);
+  }
+
   private termAt({ log, dropped = 0 }: RaftState, index: number): number | undefined {
     if (index === 0) return 0;
     return index > dropped ? log[index - 1 - dropped]?.term : this.committedTerms[index];
@@ -252,7 +257,9 @@ export class RaftPromises {
     const { leader, acks } = this.termOf(term);
     const ack = `node ${state.id} acknowledges entry ${index} to node ${to} in term ${term}`;
     if (leader?.id !== to) return this.fail(`${ack}, but that node does not lead this term`);
-    if (state.term === term && !this.matches(state, leader, index))
+    // A deposed leader may still replicate under its old term, from a log that has since changed.
+    const hasEntryOf = (source: RaftState): boolean => this.matches(state, source, index);
+    if (state.term === term && !hasEntryOf(leader) && !this.leadersAfter(term).some(hasEntryOf))
       this.fail(`${ack}, but does not have the leader's entry there`);
     if (index <= (acks[state.id] ?? 0)) return;
     acks[state.id] = index;
@@ -288,11 +295,9 @@ export class RaftPromises {
     const { id } = state;
     if (leader === undefined) return;
     for (let index = acks[id] ?? 0; !this.matches(state, leader, index); acks[id] = --index) {
-      const replacesEntry = ({ leader: later }: Term): boolean =>
-        later !== undefined &&
-        later.term > leader.term &&
+      const replacesEntry = (later: RaftState): boolean =>
         this.leaderTermAt(later, index) !== this.leaderTermAt(leader, index);
-      if ([...this.terms.values()].some(replacesEntry)) continue;
+      if (this.leadersAfter(leader.term).some(replacesEntry)) continue;
       const promised = `${id === leader.id ? 'committed' : 'acknowledged'} in term ${leader.term}`;
       return this.fail(`node ${id} has lost entry ${index}, which it ${promised}`);
     }
