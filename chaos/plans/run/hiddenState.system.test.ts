@@ -5,6 +5,8 @@ import { join } from 'node:path';
 
 import { PutRequest } from '../../../src/api';
 import { op } from '../../../src/history';
+import { soloClusters } from '../../searches/requests/testing/soloCluster';
+import type { MakeCluster } from '../../stage';
 import { clusterWithDefect } from '../../suite/testing/plants';
 import type { Plan } from '../format/plan';
 import { Ground } from './ground';
@@ -14,21 +16,27 @@ jest.setTimeout(600_000);
 const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-hidden-'));
 afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
 
+function groundOf(makeCluster: MakeCluster) {
+  const directory = mkdtempSync(join(SCRATCH, 'run-'));
+  return new Ground({
+    makeCluster,
+    directory,
+    isKubernetes: false,
+    signal: new AbortController().signal,
+  });
+}
+
 /** Runs a plan on reference members that run `code` before they apply each command. */
 async function outcomeOf(plan: Plan, code: string) {
   const first = `const command = given[0].command ?? given[0]; ${code}`;
   const defect = { module: 'kv/stateMachine', className: 'StateMachine', method: 'apply', first };
-  const ground = new Ground({
-    makeCluster: (directory) =>
-      Promise.resolve(
-        clusterWithDefect(defect, directory, plan.cluster.members, {
-          directory: join(directory, 'cluster'),
-        }),
-      ),
-    directory: mkdtempSync(join(SCRATCH, 'run-')),
-    isKubernetes: false,
-    signal: new AbortController().signal,
-  });
+  const ground = groundOf((directory) =>
+    Promise.resolve(
+      clusterWithDefect(defect, directory, plan.cluster.members, {
+        directory: join(directory, 'cluster'),
+      }),
+    ),
+  );
   const { failure, doubt } = await ground.run(plan, { isKnown: () => false });
   return failure?.symptom ?? doubt ?? 'passed';
 }
@@ -70,4 +78,18 @@ it.each<[string, Plan, string, RegExp]>([
 ])('a case notices %s', async (_, plan, code, symptom) => {
   expect(await outcomeOf(plan, code)).toMatch(symptom);
   expect(await outcomeOf(plan, '')).toBe('passed');
+});
+
+it.each([
+  [{ catchUpMs: 1_200 }, false],
+  [{ losesDataOnRestart: true }, true],
+])('whether a restarted member with %j lacks writes is %s', async (defects, isMissing) => {
+  const ground = groundOf(soloClusters(defects));
+  // The wait keeps the runner from comparing the member with its state before the kill.
+  const steps = [op.put('a', '1'), { f: 'kill' }, { f: 'wait', ms: 0 }, { f: 'recover' }] as const;
+  const { failure } = await ground.run(
+    { cluster: { members: 1 }, steps },
+    { isKnown: () => false, lastPhase: 'checks' },
+  );
+  expect(failure?.symptom === 'missing-writes').toBe(isMissing);
 });

@@ -43,6 +43,14 @@ export async function assertNoWriteMissing(
     return hasNoNewerWrite && actual !== textOf(kv.current) && states.includes(actual);
   });
   if (!isBehind) return;
+  const problemOf = async (): Promise<string | undefined> => {
+    const again = await scene.sendPlanned(member, allKeys);
+    const keys = again.type === 'served' && textOf((again.value as RangeOutput).kvs);
+    return model.states.some(({ kv }) => keys === textOf(kv.current)) ? undefined : 'missing';
+  };
+  const untilMs = performance.now();
+  // A member that catches up was only stale.
+  if (!(await scene.problemAfterWait(problemOf, CATCH_UP_MS))) return;
   const { limits } = model.options;
   const { toStore } = scene.sender.namespace;
   const failure = {
@@ -52,7 +60,7 @@ export async function assertNoWriteMissing(
     actual: `${scene.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
   } as const;
   const { value } = outcomesOf(model.states[0]!, { request: allKeys, user: ROOT_ROLE }, limits)[0]!;
-  throw new CaseFailure(failure, sinceMs, value && correctOutput(value, toStore));
+  throw new CaseFailure(failure, sinceMs, value && correctOutput(value, toStore), untilMs);
 }
 
 /**
