@@ -189,7 +189,7 @@ export interface Limits {
   readonly hasSmallQuota: boolean;
   /** Whether the store may compact revisions without a request of ours. */
   readonly compactsItself: boolean;
-  /** How much of its past such a store must keep, by time or by revisions. 0 means nothing. */
+  /** The retention of such a store, as a time or in revisions; 0 if the flags give none. */
   readonly retainedMs: number;
   readonly retainedRevisions: number;
   /** Whether the flags make a physical compaction of many keys take long. */

@@ -29,7 +29,7 @@ export class Past {
     this.written.observe(client);
   }
 
-  /** Changes some keys, and compacts halfway. It ends at the first write that does not succeed. */
+  /** Changes some keys, and compacts halfway. The first unsuccessful write stops this. */
   async extend(endpoint: number): Promise<void> {
     const { client, random } = this;
     const options = { endpoint, timeoutMs: TIMEOUT_MS };

@@ -1,4 +1,4 @@
-/** Revokes the leases that a case has `created`, among whose names are also those of users. */
+/** Revokes the leases of a case. `created` holds their ids, and the names of its users. */
 import type { ContentsReader } from './contents';
 import { CaseFailure } from './failure';
 import { isLeaseId } from './finalReads';

@@ -89,7 +89,9 @@ export class Watches implements Disposable {
     return {
       behind: this.all.filter(wasBehind).length,
       fragmented: this.all.filter(({ wasFragmented }) => wasFragmented).length,
-      leaderless: this.all.filter(({ stream }) => stream.end?.error.includes('no leader')).length,
+      leaderless: this.all.filter(
+        ({ stream }) => reasonIn(stream.end?.error ?? '').reason === 'noLeader',
+      ).length,
     };
   }
 

@@ -248,7 +248,7 @@ export class Triage {
     return true;
   }
 
-  /** What the accepted build lacks is none of the defects that were accepted with it. */
+  /** A failure that the accepted build does not have cannot be one of its accepted defects. */
   private isNewInBuild(builds: Result['builds']): boolean {
     return builds?.outcome === 'only' && this.options.otherBuild!.isAccepted;
   }
