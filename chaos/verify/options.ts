@@ -18,6 +18,8 @@ export interface VerifyOptions {
   /** The titles of the only rows that the table has. Default: all. */
   readonly rows?: readonly string[] | undefined;
   readonly amounts: Amounts;
+  /** Whether the user chose `amounts.cases`, even if it equals the default. Default false. */
+  readonly hasCaseCount?: boolean;
   readonly workloads: readonly string[];
   /** Names of the situations to run. Default: all. */
   readonly situations?: readonly string[] | undefined;

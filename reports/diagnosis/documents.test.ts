@@ -73,7 +73,7 @@ describe('the saved results of several runs', () => {
       const text = readFileSync(path, 'utf8');
       expect(text).toMatch(/3\.4\.22 → 3\.4\.23[^]*node: v20\.18\.0 → v20\.19\.0/);
       expect(text).not.toContain('GiB →');
-      expect(text).toMatch(/107 acknowledged[^]*--workload txn[^]*issues\/15220[^]*compact 7/);
+      expect(text).toMatch(/107 acknowledged[^]*--only txn[^]*issues\/15220[^]*compact 7/);
       expect(text).toContain('- { finding: etcd-io/etcd#15220, reason: ');
     }
   });

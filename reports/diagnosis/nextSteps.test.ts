@@ -202,14 +202,23 @@ describe('the reproduce command', () => {
     diagnose({ properties: [failure(id)], invocation })[0]!.again;
 
   it('selects only the failed workload, even if another option value contains "--only"', () => {
-    expect(commandOf(verify, 'txn/durable')).toBe(`${start} --only workloads --workload txn`);
+    expect(commandOf(verify, 'txn/durable')).toBe(`${start} --only txn`);
     const chaos = { name: 'chaos', operands: ['kill', 'memory'], options: [] };
     expect(commandOf(chaos, 'memory-lag/alive')).toBe('crucible chaos memory');
   });
 
   it('repeats only the failed step of a quick run', () => {
     const quick = { ...verify, options: [{ flag: '--quick' }] };
-    expect(commandOf(quick, 'kill/durable')).toBe('crucible verify --quick --step kill');
+    expect(commandOf(quick, 'kill/durable')).toBe('crucible verify --quick --only kill');
+  });
+
+  it.each([
+    ['verify', [], '--step', 'kill,lag', 'kill/durable', 'verify --quick --only kill'],
+    ['chaos', ['kill', 'lag'], '--short', undefined, 'lag/durable', 'chaos lag --quick'],
+    ['chaos', ['explore'], '--plan', 'plan.json', 'explore/alive', 'replay plan.json'],
+  ])('respells a synonym of a stored run: %s %s %s', (name, operands, flag, value, id, command) => {
+    const options = [{ flag, ...(value && { value }) }];
+    expect(commandOf({ name, operands, options }, id)).toBe(`crucible ${command}`);
   });
 
   it('stays the same when runs are merged, as do the names of stores and checks', async () => {

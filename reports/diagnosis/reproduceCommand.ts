@@ -1,27 +1,19 @@
 /** The command that reproduces a finding. */
-import { commandLineOf, withOptions, type CliInvocation } from '../invocation';
+import { commandLineOf, optionValue, withOptions, type CliInvocation } from '../invocation';
 import { splitCheckName, placeOf, checkNameOf } from '../checkNames';
 import type { PropertyResult } from '../runReport';
 import type { DiagnosisInput } from './failures';
 import { narrowedText } from '../legacy/labels';
 
-/** Minimum `--situation-seconds` in a suggested command; enough for all but the longest tests. */
-const SITUATION_SECONDS_MIN = 90;
-
-/** Returns the options that make `verify` run only the test in which the check failed. */
-function verifyOptions(part: string, property: PropertyResult): Readonly<Record<string, string>> {
-  if (['api', 'requests', 'simulation', 'explore'].includes(part)) return { '--only': part };
-  if (part !== 'situations') {
-    // Include the request tests: the compaction workload avoids requests that they find unsafe.
-    const parts = part === 'compaction' ? 'requests,workloads' : 'workloads';
-    return { '--only': parts, '--workload': part };
-  }
-  const seconds = Math.max(SITUATION_SECONDS_MIN, Math.ceil(2 * (property.evidence.seconds ?? 0)));
-  const { rule } = splitCheckName(checkNameOf(property));
-  return { '--only': part, '--situation': rule, '--situation-seconds': String(seconds) };
+/** Returns the value of `--only` that makes `verify` run only the test in which a check failed. */
+function testsOf(part: string, property: PropertyResult): string {
+  if (part === 'situations') return splitCheckName(checkNameOf(property)).rule;
+  // Include the request tests: the compaction workload avoids requests that they find unsafe.
+  return part === 'compaction' ? 'requests,compaction' : part;
 }
 
 const selectingFlags = ['--only', '--workload', '--situation', '--situation-seconds'];
+const quickFlags = ['--quick', '--short', '--step'];
 
 /** The flags of `verify` that also describe the store for `chaos`. */
 const storeFlags = ['--target', '--runtime', '--etcd-flags', '--tls', '--env', '--entrypoint'];
@@ -29,14 +21,10 @@ const storeFlags = ['--target', '--runtime', '--etcd-flags', '--tls', '--env', '
 /** The flags that say how clients reach the store. */
 const accessFlags = ['--cacert', '--cert', '--key', '--server-name', '--user', '--rate'];
 
-/** Returns the command that runs a scenario on the same store, keeping only these other flags. */
-function scenarioCommand({ options }: CliInvocation, name: string, flags: readonly string[]) {
+/** Returns the options that describe the store, and these other flags. */
+function storeOptions({ options }: CliInvocation, flags: readonly string[]) {
   const kept = [...storeFlags, '--profile', ...flags];
-  return {
-    name: 'chaos',
-    operands: [name],
-    options: options.filter(({ flag }) => kept.includes(flag)),
-  };
+  return options.filter(({ flag }) => kept.includes(flag));
 }
 
 export function planCommand(
@@ -44,9 +32,23 @@ export function planCommand(
   planFile: string,
   flags: readonly string[],
 ): string {
-  return commandLineOf(
-    withOptions(scenarioCommand(invocation, 'explore', flags), { '--plan': planFile }),
-  );
+  const options = storeOptions(invocation, flags);
+  return commandLineOf({ name: 'replay', operands: [planFile], options });
+}
+
+/** Respells the unlisted synonyms, which a stored run may have used. */
+function inListedForm(invocation: CliInvocation): CliInvocation {
+  const plan = optionValue(invocation, '--plan');
+  if (plan !== undefined) {
+    const kept = ['--seed', '--baseline', '--fail-on-change', ...accessFlags];
+    const options = storeOptions(invocation, kept);
+    return { name: 'replay', operands: [plan], options };
+  }
+  const isQuick = invocation.options.some(({ flag }) => quickFlags.includes(flag));
+  const others = invocation.options.filter(({ flag }) => !quickFlags.includes(flag));
+  const steps = optionValue(invocation, '--step');
+  const listed = { ...invocation, options: isQuick ? [...others, { flag: '--quick' }] : others };
+  return steps === undefined ? listed : withOptions(listed, { '--only': steps });
 }
 
 function narrowTo(
@@ -56,10 +58,8 @@ function narrowTo(
 ): CliInvocation {
   const { name, operands } = invocation;
   if (name === 'verify') {
-    if (invocation.options.some(({ flag }) => flag === '--quick' || flag === '--step'))
-      return withOptions(invocation, { '--step': part });
     const clearedFlags = Object.fromEntries(selectingFlags.map((flag) => [flag, undefined]));
-    return withOptions(withOptions(invocation, clearedFlags), verifyOptions(part, property));
+    return withOptions(invocation, { ...clearedFlags, '--only': testsOf(part, property) });
   }
   // Find the test's scenario by prefix: the test `memory-lag` belongs to the scenario `memory`.
   const scenario = operands.find((name) => `${part}-`.startsWith(`${name}-`));
@@ -81,22 +81,16 @@ export function reproduceCommand(
     if (planFile !== undefined && !isRare) return planCommand(invocation, planFile, accessFlags);
     if (attempt !== undefined) {
       // This command repeats the one attempt until it fails again.
-      const repeat = scenarioCommand(invocation, attempt.scenario, [
-        '--seed',
-        '--disk',
-        ...accessFlags,
-      ]);
-      const options = { '--members': String(attempt.memberCount), '--point': attempt.point };
-      return commandLineOf(withOptions(repeat, options));
+      const options = storeOptions(invocation, ['--seed', '--disk', ...accessFlags]);
+      const repeat = { name: 'chaos', operands: [attempt.scenario], options };
+      const point = { '--members': String(attempt.memberCount), '--point': attempt.point };
+      return commandLineOf(withOptions(repeat, point));
     }
-    return commandLineOf(part === undefined ? invocation : narrowTo(invocation, part, property));
+    const listed = inListedForm(invocation);
+    return commandLineOf(part === undefined ? listed : narrowTo(listed, part, property));
   }
   // An old merged report has one command per line, and does not say which found this failure.
   if (command === '' || command.includes('\n')) return replay;
   if (part === undefined) return command;
-  return narrowedText(
-    command,
-    part,
-    Object.entries(verifyOptions(part, property)).flat().join(' '),
-  );
+  return narrowedText(command, part, `--only ${testsOf(part, property)}`);
 }

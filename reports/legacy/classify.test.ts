@@ -214,17 +214,9 @@ describe('any failures, also with causes that are missing or in a circle', () =>
 });
 
 it.each([
-  [
-    'kv/agree',
-    'verify --workload kv,txn --seed s',
-    'verify --seed s --only workloads --workload kv',
-  ],
+  ['kv/agree', 'verify --workload kv,txn --seed s', 'verify --seed s --only kv'],
   ['requests-alive-2', 'verify --only requests,workloads', 'verify --only requests'],
-  [
-    'situations/a',
-    'verify --situation a,b --situation-seconds 5',
-    'verify --only situations --situation a --situation-seconds 90',
-  ],
+  ['situations/a', 'verify --situation a,b --situation-seconds 5', 'verify --only a'],
   ['lag/agree', 'chaos kill lag --seed s', 'chaos lag --seed s'],
   ['memory-sizes/agree', 'chaos kill memory --seed s', 'chaos memory --seed s'],
   ['peak', 'compare a b', 'compare a b'],

@@ -15,7 +15,7 @@ import { targetFromOptions, type TargetOptions } from './verify/targetOptions';
 
 export const baselineFlags = {
   '--baseline <target>':
-    'another build, named like --target or accepted:DIR; only regressions fail the run',
+    'fail only on regressions since another build: a target, or accepted:DIR of a nightly job',
   '--fail-on-change': 'with --baseline: fail if any response differs',
 } satisfies Flags;
 

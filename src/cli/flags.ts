@@ -3,11 +3,14 @@
  * table, so the two cannot disagree.
  */
 import { Command, Option } from 'commander';
+import { sectionsText, type HelpSection } from './help/layout';
 import { type OptionGroups, groupOptions } from './help/optionGroups';
 import { printWarning } from './output';
+import { UsageError } from '../runtime/command/usageError';
 
 interface Flag {
-  readonly help: string;
+  /** A flag without help is unlisted: an old spelling that must keep working. */
+  readonly help?: string;
   /** `earlier` is the value so far, for a flag that may be repeated. */
   readonly parse?: (text: string, earlier: never) => unknown;
   /** Computes the value once all flags are parsed, if it depends on others. */
@@ -46,14 +49,16 @@ export type OptionsOf<T> = { readonly [K in keyof T as NameOf<K>]?: ValueOf<K, T
 export function newCommand(
   name: string,
   flags: Flags,
-  help: readonly string[] = [],
+  help: readonly HelpSection[] = [],
   groups?: OptionGroups,
 ): Command {
-  const command = new Command(name).addHelpText('after', help.join('\n'));
+  const command = new Command(name);
+  command.addHelpText('after', () => sectionsText(command, help));
   for (const [syntax, entry] of Object.entries(flags)) {
     const flag = typeof entry === 'string' ? { help: entry } : entry;
     const { parse, resolve, choices, env, conflicts = [], implies, isRequired = false } = flag;
     const option = new Option(syntax, flag.help).default(flag.default, flag.defaultText);
+    if (flag.help === undefined) option.hideHelp();
     if (parse) option.argParser((text, earlier) => parse(text, earlier as never));
     if (choices) option.choices(choices);
     if (env) option.env(env);
@@ -61,10 +66,21 @@ export function newCommand(
     command.addOption(option.conflicts([...conflicts]).makeOptionMandatory(isRequired));
     if (resolve === undefined) continue;
     command.hook('preAction', () => {
-      command.setOptionValue(option.attributeName(), resolve(command.opts<never>()));
+      const key = option.attributeName();
+      const source = command.getOptionValueSource(key);
+      command.setOptionValueWithSource(key, resolve(command.opts<never>()), source);
     });
   }
   return groups === undefined ? command : groupOptions(command, groups);
+}
+
+/** @throws UsageError if a flag was typed that is not among those that apply to `subject`. */
+export function requireOnly(command: Command, applicable: Flags, subject: string): void {
+  const names = Object.keys(applicable).map((syntax) => new Option(syntax).long);
+  const misplaced = command.options
+    .filter((option) => command.getOptionValueSource(option.attributeName()) === 'cli')
+    .find(({ long }) => !names.includes(long));
+  if (misplaced) throw new UsageError(`${misplaced.long} does not apply to ${subject}`);
 }
 
 export const jsonFlag = { '--json': 'print the result as one JSON object' };
@@ -79,5 +95,5 @@ export const runtimeFlag = {
 
 /** `--steer` of `simulate` and `mutants` is still accepted, so that old scripts keep working. */
 export const steerFlag = {
-  '--steer': { help: 'has no effect', parse: () => printWarning('note: --steer has no effect') },
+  '--steer': { parse: () => printWarning('note: --steer has no effect') },
 } satisfies Flags;

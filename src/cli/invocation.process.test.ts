@@ -52,7 +52,7 @@ describe.each([
   ['rehearse', rehearseCommand, [AWKWARD]],
 ])('the reproduce command of crucible %s', (_, make, operands) => {
   // `--quick` cannot be combined with the flags that select tests.
-  const leftOut = [...unrecordedFlags, '--quick', '--step'];
+  const leftOut = [...unrecordedFlags, '--quick', '--step', '--short'];
   const options = make().options.filter(({ long }) => !leftOut.includes(long!));
 
   it('parses back to the same options and operands', () => {

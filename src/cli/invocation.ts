@@ -51,7 +51,10 @@ export function recordOptions(command: Command): Command {
 }
 
 /** Returns the invocation that `recordOptions` recorded, with `--target` first. */
-export function invocationOf(command: Command, operands = command.args): CliInvocation {
+export function invocationOf(
+  command: Command,
+  operands: readonly string[] = command.args,
+): CliInvocation {
   const { target } = command.opts<{ target?: string }>();
   const others = recordedOptions.get(command)!.filter(({ flag }) => flag !== '--target');
   const options = target === undefined ? others : [{ flag: '--target', value: target }, ...others];

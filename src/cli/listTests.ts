@@ -20,7 +20,7 @@ export function listTests({ json = false }: { readonly json?: boolean }): void {
     scenarios: scenarios.map(({ name, promise }) => ({ name, checks: promise })),
   };
   const lines = [
-    'Situations (crucible verify --only situations --situation NAME):',
+    'Situations (crucible verify --only NAME):',
     ...tests.situations.flatMap(linesOf),
     '',
     'Scenarios (crucible chaos NAME):',

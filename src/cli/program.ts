@@ -16,15 +16,25 @@ const helpSections = [
     ['Start three members of the etcd on PATH, and test them', 'crucible verify etcd'],
     ['Check the health of a live cluster', 'crucible advise --endpoints 10.0.0.1:2379'],
   ),
-  paragraph('Run "crucible <command> --help" for its options, examples and exit codes.'),
+  paragraph('Run "crucible <command> --help" for its common options, or --help-all for all.'),
 ];
+
+function addHelpOptions(command: Command): void {
+  const help = new Option('-h, --help', 'show this help');
+  const helpAll = new Option('--help-all', 'show all options and examples');
+  const heading = command.options.find(({ hidden }) => !hidden)?.helpGroupHeading;
+  if (heading === undefined) helpAll.hideHelp();
+  else for (const option of [help, helpAll]) option.helpGroup(heading);
+  command.addHelpOption(help);
+  // A parent would take the flag away from its subcommands.
+  if (command.commands.length > 0) return;
+  command.addOption(helpAll).on('option:help-all', () => command.help());
+}
 
 /** Applies the shared help layout and error handling to a command and its subcommands. */
 function configure(command: Command): Command {
-  const help = new Option('-h, --help', 'show this help');
-  const heading = command.options[0]?.helpGroupHeading;
+  addHelpOptions(command);
   command
-    .addHelpOption(heading === undefined ? help : help.helpGroup(heading))
     .configureHelp(helpLayout)
     .exitOverride()
     // The caller prints errors, with the corrected command in place of commander's suggestion.

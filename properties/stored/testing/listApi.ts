@@ -88,9 +88,10 @@ function commandOf(command: Command): ApiCommand {
   };
 }
 
-/** Returns the model and scenario names that the help lists below the options. */
+/** Returns the model and scenario names that the full help lists below the options. */
 function listsOf(command: Command): Pick<ApiCommand, 'models' | 'scenarios'> {
   let help = '';
+  command.setOptionValue('helpAll', true);
   command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
   const names = (title: string): readonly string[] | undefined => {
     const block = new RegExp(`^${title}:\\n((?: .*\\n)+)`, 'm').exec(help)?.[1];

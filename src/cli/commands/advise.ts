@@ -80,8 +80,8 @@ const helpSections = [
 
 const optionGroups = {
   'Common options':
-    '--endpoints --seconds --memory-limit --snapshot-count --snapshot-catchup-entries --metrics',
-  'Repeated checks': '--watch --history --strict',
+    '--endpoints --seconds --memory-limit --metrics --watch --history --strict --html --json',
+  'Settings of the members': '--snapshot-count --snapshot-catchup-entries',
 };
 
 const flags = {

@@ -6,13 +6,13 @@ import {
   PlanFileError,
   readPlan,
   scenarios,
-  situations,
   makeTarget,
   TargetError,
   type Scenario,
   type TargetChoice,
 } from '../../../chaos';
 import { planCounts } from '../../../chaos/baseline/sequentialPlans';
+import { withOptions, type CliInvocation } from '../../../reports';
 import { startTask } from '../../runtime/command/interrupt';
 import { baselineFlags, baselineFromOptions, diffFlag, runOnBuilds } from '../baselineOptions';
 import { earlierFlag } from '../knownPlans';
@@ -22,26 +22,26 @@ import { finishRun, runFlags, planOf } from '../runOutput';
 import type { Shard } from '../../basics/shard';
 import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
+import { scenarioNames, verifyNames } from '../testNames';
 import { checkBinaries } from '../verify/binaryCheck';
 import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
 import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
-import { examples, nameList, runExitCodes } from '../help/layout';
+import { examples, nameList, paragraph, runExitCodes } from '../help/layout';
 import { duration } from '../units';
 import { closest, unknownName } from '../usage/names';
-import { adding, Mistake, replacing, withoutOperand } from '../usage/mistake';
+import { adding, Mistake, replacing, withoutFlag, withoutOperand } from '../usage/mistake';
 import { parseShard } from '../numbers';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
 import { allowHelp } from '../verify/storeInUse';
 import { runWithReport } from '../runWithReport';
 import { runScenarios, TIMED_MINUTES } from '../runScenarios';
 
-const scenarioNames = scenarios.map(({ name }) => name);
-
 const helpSections = [
   nameList(
     'Scenarios:',
     scenarios.map(({ name, promise }) => [name, promise]),
   ),
+  paragraph(`Without --minutes, the timed scenarios share ${TIMED_MINUTES} minutes.`),
   examples(
     ['Generated cases on your build of etcd', 'crucible chaos explore etcd:bin/etcd --minutes 10'],
     ['Two scenarios on the built-in reference store', 'crucible chaos kill lag'],
@@ -50,37 +50,42 @@ const helpSections = [
     ['In containers', 'crucible chaos kill --runtime container'],
     ['A nightly job: the second of four shards', 'crucible chaos --all --minutes 30 --shard 2/4'],
   ),
+  allowHelp,
   runExitCodes,
 ];
 
 const optionGroups = {
-  'Common options':
-    '--target --endpoints --all --list --minutes --short --profile --known --seed --out',
-  'Power failures': '--disk',
-  'Reproducing a finding': '--plan --point',
+  'Common options': '--target --all --list --quick --minutes --known --baseline --seed',
+  'What to run': '--only --point --disk',
   'In CI': '--shard --strict --update-known',
 };
 
-const flags = {
+/** The flags that also apply when `verify` or `replay` runs a scenario. */
+export const scenarioFlags = {
   ...targetFlags,
   ...profileFlag,
-  ...listFlag,
   ...runFlags,
   ...earlierFlag,
   ...baselineFlags,
   ...diffFlag,
+  '--minutes <time>': {
+    help: 'deadline of the run; spare time goes to more tests',
+    parse: duration('minutes'),
+  },
+} satisfies Flags;
+
+const flags = {
+  ...scenarioFlags,
+  ...listFlag,
   '--members <n>': {
     help: 'number of members for the timed scenarios (default: set by each scenario)',
     parse: parseMemberCount,
   },
   '--all': 'run all scenarios',
-  '--minutes <time>': {
-    help:
-      'deadline of the run; the timed scenarios get the time that the others leave ' +
-      `(default: no deadline, and ${TIMED_MINUTES} for the timed scenarios)`,
-    parse: duration('minutes'),
-  },
-  '--plan <file>': `run one stored plan of ${EXPLORE}, up to 10 times or until it fails`,
+  '--only <names>': 'scenarios to run, as an alternative to the arguments',
+  '--quick': 'write less data and shorten the waits, but run the same checks',
+  '--short': { implies: { quick: true } },
+  '--plan <file>': {},
   '--point <name>': 'repeat the attempt that a finding names, until it fails again',
   '--disk <states>': {
     help:
@@ -89,7 +94,6 @@ const flags = {
       '(default: journal; for power as root, loop)',
     choices: ['journal', 'posix', 'loop'],
   },
-  '--short': 'write less data and shorten the waits, but run the same checks',
   '--strict': 'exit with code 64 if Docker is missing, instead of using processes',
   '--shard <i/n>': { help: 'run every n-th scenario, starting with the i-th', parse: parseShard },
 } as const satisfies Flags;
@@ -97,7 +101,7 @@ const flags = {
 type ChaosOptions = OptionsOf<typeof flags>;
 
 export function chaosCommand(): Command {
-  return recordOptions(newCommand('chaos', flags, [allowHelp, ...helpSections], optionGroups))
+  return recordOptions(newCommand('chaos', flags, helpSections, optionGroups))
     .argument('[scenarios...]', 'scenario names, and optionally the target')
     .hook('preAction', (self) => settleTarget(self, self.args.filter(isTarget)))
     .action(chaos);
@@ -112,11 +116,27 @@ function isTarget(operand: string): boolean {
 
 async function chaos(operands: string[], options: ChaosOptions, command: Command): Promise<void> {
   if (options.list === true) return listTests(options);
-  const { shard, members } = options;
-  const typed = operands.filter((word) => !isTarget(word)).flatMap((word) => word.split(','));
+  const typed = operands.filter((word) => !isTarget(word)).concat(options.only ?? []);
   if (options.plan !== undefined && typed.length === 0) typed.push(EXPLORE);
-  const selected = shardOf(selectScenarios(typed, options.all === true), shard);
+  const wanted = typed.flatMap((word) => word.split(','));
+  const selected = shardOf(selectScenarios(wanted, options.all === true), options.shard);
   const names = selected.map(({ name }) => name);
+  await runChaos(names, options, chaosInvocationOf(command, names));
+}
+
+/** Returns the `chaos` command that runs these scenarios with the options of `command`. */
+export function chaosInvocationOf(command: Command, names: readonly string[]): CliInvocation {
+  return withOptions({ ...invocationOf(command, names), name: 'chaos' }, { '--only': undefined });
+}
+
+/** Runs the named scenarios, prints their result and sets the exit code. */
+export async function runChaos(
+  names: readonly string[],
+  options: Omit<ChaosOptions, 'only'>,
+  invocation: CliInvocation,
+): Promise<void> {
+  const { shard, members } = options;
+  const selected = scenarios.filter(({ name }) => names.includes(name));
   checkPlan(options.plan, selected);
   checkPoint(options.point, selected);
   using task = startTask();
@@ -130,9 +150,10 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
   if (options.disk && !names.includes('crashes') && !names.includes('power'))
     print('--disk applies only to crashes and power.');
   const title = names.length === 1 ? `chaos ${names[0]}` : 'chaos';
+  const short = options.quick === true;
   const checkTargets = (): Promise<void> => checkBinaries(wanted, baseline?.target, task);
   const plan = {
-    ...planOf(options, invocationOf(command, names), task),
+    ...planOf(options, invocation, task),
     title,
     shard,
     checkTargets,
@@ -147,14 +168,14 @@ async function chaos(operands: string[], options: ChaosOptions, command: Command
       target: choice,
       baseline: baseline && { ...baseline, target: { ...baseline.target, ...runtime } },
       profile: options.profile,
-      planCount: planCounts[options.short ? 'short' : 'usual'],
+      planCount: planCounts[options.quick ? 'short' : 'usual'],
       planFile: options.plan,
       diff: options.diff,
       hasLongTests: selected.some(({ tests }) => !hasTag(tests[0]!, 'timed')),
       directory,
       earlier: context.earlier,
       runTests: (tests) =>
-        runScenarios(tests, { ...options, seed: plan.seed, selected, context, progress }),
+        runScenarios(tests, { ...options, short, seed: plan.seed, selected, context, progress }),
     });
     return { ...report, notes: [...notes, ...report.notes], ...(caveat && { caveat }) };
   });
@@ -194,11 +215,11 @@ function selectScenarios(names: readonly string[], all: boolean): readonly Scena
 
 function unknownScenario(typed: string): Mistake {
   if (typed === 'all') return new Mistake('unknown scenario "all"', replacing(typed, '--all'));
-  if (situations.every(({ name }) => name !== typed))
-    return unknownName('scenario', typed, scenarioNames);
-  return new Mistake(`"${typed}" is a situation of verify`, (words) => [
-    ...withoutOperand(typed)(words).with(0, 'verify'),
-    ...`--only situations --situation ${typed}`.split(' '),
+  if (!verifyNames.includes(typed)) return unknownName('scenario', typed, scenarioNames);
+  return new Mistake(`"${typed}" is a test of verify`, (words) => [
+    ...withoutOperand(typed)(withoutFlag('--only')(words)).with(0, 'verify'),
+    '--only',
+    typed,
   ]);
 }
 
@@ -211,7 +232,7 @@ export function shardOf<T>(items: readonly T[], shard: Shard | undefined): reado
 /** Returns the target to use. Without containers, it falls back to processes if that is allowed. */
 async function resolveTarget(
   choice: TargetChoice,
-  { strict }: ChaosOptions,
+  { strict }: Pick<ChaosOptions, 'strict'>,
   directory: string,
   signal: AbortSignal,
 ): Promise<{ choice: TargetChoice; caveat?: string; notes: readonly string[] }> {

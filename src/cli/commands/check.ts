@@ -89,9 +89,8 @@ const helpSections = [
 ];
 
 const optionGroups = {
-  'Common options': '--model --html --json',
-  'Reading and converting':
-    '--format --fields --missing --join --initial --independent --no-independent --convert --out',
+  'Common options': '--model --format --fields --initial --join --html --json',
+  'Reading and converting': '--missing --independent --no-independent --convert --out',
   Limits: '--budget-ms --memory-mib --nodes-max --threads',
 };
 

@@ -70,7 +70,7 @@ const flags = {
 } satisfies Flags;
 
 export function compareCommand(): Command {
-  const groups = { 'Common options': '--load --rounds --members --tolerance --share' };
+  const groups = { 'Common options': '--load --rounds --members --tolerance --share --out --json' };
   return recordOptions(newCommand('compare', flags, helpSections, groups))
     .argument('<before>', 'reference, etcd (from PATH), etcd:PATH, image:REF or cluster:FILE')
     .argument('<after>', 'the store to compare with it, in the same form')

@@ -18,7 +18,8 @@ const summariesByAudience: Readonly<Record<string, Readonly<Record<string, strin
     chaos: 'run long fault scenarios: kill, partition, lag, memory and more',
     validate: 'make a conformance table: what works of the etcd API, and what does not',
     check: 'check recorded histories, including those of other tools',
-    report: 'show a stored run, merge runs, or summarize nightly runs',
+    replay: 'run the plan of a finding again',
+    report: 'show the latest run, merge runs, or summarize nightly runs',
   },
   'Operate etcd': {
     advise: 'check the health and memory of a live etcd, and suggest fixes',
@@ -35,7 +36,6 @@ const summariesByAudience: Readonly<Record<string, Readonly<Record<string, strin
   },
   'Develop raft-crucible': {
     simulate: 'simulate the reference store, or your Go node, under faults',
-    replay: 'replay a simulator failure, step by step',
     mutants: 'inject known bugs into the reference store, to test the checks',
   },
 };

@@ -19,6 +19,7 @@ import { renderText, rowsFlags } from '../runOutput';
 import { UsageError } from '../../runtime/command/usageError';
 import { columnsOf, fitLines } from '../../basics/wrap';
 import { examples } from '../help/layout';
+import { Mistake } from '../usage/mistake';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
 import { exitCodeOf } from '../../runtime/command/exitCodes';
 
@@ -35,32 +36,45 @@ const flags = {
 
 type ReportOptions = OptionsOf<typeof flags>;
 
+const LATEST_RUN = 'reports/runs/latest';
+
 const examplesHelp = examples(
-  ['The findings of the latest run', 'crucible report reports/runs/latest --show'],
-  ['Every check, and why any was skipped', 'crucible report reports/runs/latest --rows'],
+  ['The findings of the latest run', 'crucible report'],
+  ['Every check of that run, and why any was skipped', 'crucible report --rows'],
   ['One report for several runs', 'crucible report --out merged shard-1 shard-2 shard-3'],
   ['The nightly report: new and earlier findings', 'crucible report reports/runs'],
 );
 
 export function reportCommand(): Command {
-  const groups = { 'Common options': '--show --rows --all --out --exit-code --only-new' };
+  const groups = {
+    'Common options': '--show --rows --known --update-known --out --exit-code --only-new --json',
+  };
   return newCommand('report', flags, [examplesHelp], groups)
-    .argument('<runs...>', 'run directories, such as reports/runs/latest, or a folder of runs')
-    .action(async (runs: readonly string[], options: ReportOptions) => {
-      if (runs.length > 1 && options.out === undefined) {
-        throw new UsageError(`merging ${runs.length} runs needs an output directory: use --out`);
-      }
-      if (runs.length === 1 && isFolderOfRuns(runs[0]!) && (await reportNights(runs[0]!, options)))
-        return;
-      const directory = resolve(options.out ?? runs[0]!);
-      const storedReport = await read(runs, options.out === undefined ? undefined : directory);
-      const report = markKnown(storedReport, options.known);
-      const paths = writeReports(report, directory);
-      print(paths, options, () => renderText(report, directory, options.rows === true));
-      await notify({ message: chatMessageOf(report) }, options);
-      if (options.exitCode === true)
-        process.exitCode = exitCodeOf(overallVerdict(report.properties));
-    });
+    .argument('[runs...]', `runs, or a folder of runs (default: show ${LATEST_RUN})`)
+    .action((runs: readonly string[], options: ReportOptions) =>
+      runs.length > 0 ? reportRuns(runs, options) : showLatest(options),
+    );
+}
+
+async function showLatest(options: ReportOptions): Promise<void> {
+  if (!existsSync(LATEST_RUN))
+    throw new Mistake(`there is no ${LATEST_RUN}; name the directory of a run`);
+  await reportRuns([LATEST_RUN], { ...options, show: true });
+}
+
+async function reportRuns(runs: readonly string[], options: ReportOptions): Promise<void> {
+  if (runs.length > 1 && options.out === undefined) {
+    throw new UsageError(`merging ${runs.length} runs needs an output directory: use --out`);
+  }
+  if (runs.length === 1 && isFolderOfRuns(runs[0]!) && (await reportNights(runs[0]!, options)))
+    return;
+  const directory = resolve(options.out ?? runs[0]!);
+  const storedReport = await read(runs, options.out === undefined ? undefined : directory);
+  const report = markKnown(storedReport, options.known);
+  const paths = writeReports(report, directory);
+  print(paths, options, () => renderText(report, directory, options.rows === true));
+  await notify({ message: chatMessageOf(report) }, options);
+  if (options.exitCode === true) process.exitCode = exitCodeOf(overallVerdict(report.properties));
 }
 
 function print(

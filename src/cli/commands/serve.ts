@@ -73,12 +73,13 @@ const helpSections = [
 ];
 
 const optionGroups = {
-  Member:
-    '--name --data-dir --listen-client-urls --advertise-client-urls --listen-peer-urls ' +
-    '--listen-metrics-urls --log-level --bcrypt-cost',
+  'Common options':
+    '--name --data-dir --listen-client-urls --listen-peer-urls --initial-cluster ' +
+    '--initial-cluster-state --log-level',
+  Member: '--advertise-client-urls --listen-metrics-urls --bcrypt-cost',
   Cluster:
-    '--initial-cluster --initial-advertise-peer-urls --initial-cluster-state ' +
-    '--initial-cluster-token --heartbeat-interval --election-timeout --strict-reconfig-check',
+    '--initial-advertise-peer-urls --initial-cluster-token --heartbeat-interval ' +
+    '--election-timeout --strict-reconfig-check',
   Storage:
     '--backend --quota-backend-bytes --max-request-bytes --max-txn-ops --snapshot-count ' +
     '--snapshot-catchup-entries --snapshot-catchup-bytes --auto-compaction-mode ' +

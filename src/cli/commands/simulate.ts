@@ -46,9 +46,10 @@ const nodeOnly = ['env', 'faults', 'checks', 'disk', 'plan'];
 const referenceOnly = ['rate', 'requireMarks', 'exhaustive'];
 
 const optionGroups = {
-  'Common options': '--seeds --minutes --seed --from --shard --workers',
-  Simulation: '--members --rate --shrink-seconds --require-marks --exhaustive --steer',
-  'Go nodes': '--node --env --faults --checks --disk --plan',
+  'Common options':
+    '--seeds --minutes --seed --from --shard --workers --members --node --out --json',
+  Simulation: '--rate --shrink-seconds --require-marks --exhaustive',
+  'Go nodes': '--env --faults --checks --disk',
 };
 
 const simulateFlags = {

@@ -9,12 +9,13 @@ import { buildGo, describeWithGo, PRIMARY } from '../../property/go/testing/goTo
 const ROOT = join(__dirname, '..', '..', '..');
 
 describeWithGo('crucible simulate --node', (scratch) => {
-  const simulate = (words: string, env = process.env) =>
-    spawnSync(
-      process.execPath,
-      ['dist/src/cli/main.js', 'simulate', ...words.split(' '), '--out', scratch],
-      { cwd: ROOT, env, encoding: 'utf8' },
-    );
+  const crucible = (words: string, env = process.env) =>
+    spawnSync(process.execPath, ['dist/src/cli/main.js', ...words.split(' '), '--out', scratch], {
+      cwd: ROOT,
+      env,
+      encoding: 'utf8',
+    });
+  const simulate = (words: string, env = process.env) => crucible(`simulate ${words}`, env);
 
   const primary = join(scratch, 'primary.wasm');
   beforeAll(() => void buildGo(PRIMARY, primary));
@@ -63,7 +64,7 @@ describeWithGo('crucible simulate --node', (scratch) => {
 
   it('prints a command that replays a failure exactly in a new process', () => {
     const found = simulate(`--node ${primary} --env MODE=diverge --members 4 --checks no-failover`);
-    const replayed = simulate(/Replay: crucible simulate (.*)/.exec(found.stdout)![1]!);
+    const replayed = crucible(/Replay: crucible (replay .*)/.exec(found.stdout)![1]!);
     expect([found.status, replayed.status]).toEqual([1, 1]);
     const traceOf = (name: string): string =>
       readFileSync(join(scratch, `simulate-node-${name}`, 'trace.txt'), 'utf8');
@@ -98,7 +99,7 @@ describeWithGo('crucible simulate --node', (scratch) => {
     ['--node docs/go/etcd', 'go is not on PATH'],
     ['--node docs/go/etcd --rate 5', '--rate does not apply to --node'],
     ['--node docs/go/etcd --env A', '--env needs NAME=VALUE'],
-    ['--node docs/go/etcd --plan README.md', '--plan needs the plan.json'],
+    ['--node docs/go/etcd --plan README.md', 'is not the plan.json'],
     ['--faults crash', '--faults needs --node'],
   ])('rejects %s on a machine without Go', (words, message) => {
     const { stderr, status } = simulate(words, { PATH: scratch });

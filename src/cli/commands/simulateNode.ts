@@ -64,11 +64,11 @@ export const nodeFlags = {
     parse: parseShard,
   },
   '--workers <n>': { help: 'number of threads (default: one per CPU)', parse: positiveInteger },
-  '--plan <file>': 'replay the plan.json of a failure',
+  '--plan <file>': {},
   '--json': 'print one JSON record per seed, then a summary',
   '--env <name=value...>': {
     help: 'environment variables of the node',
-    parse: (word: string, earlier: readonly string[] = []) => [...earlier, word],
+    parse: (word: string, earlier: readonly string[] = []): readonly string[] => [...earlier, word],
   },
 } satisfies Flags;
 
@@ -77,7 +77,7 @@ type NodeFlags = OptionsOf<typeof nodeFlags>;
 function readPlan(file: string): string {
   const text = statSync(file, { throwIfNoEntry: false })?.isFile() && readFileSync(file, 'utf8');
   if (text && text.startsWith('{')) return text;
-  throw new UsageError(`--plan needs the plan.json of a failure, got ${file}`);
+  throw new UsageError(`${file} is not the plan.json of a failure`);
 }
 
 /** Parses a list such as `crash,no-doubled`. */
@@ -123,7 +123,7 @@ function save(failure: PropertyFailure, folder: string, flags: NodeFlags): strin
   const words = ['--node', flags.node!, ...(flags.env ?? []).flatMap(shownVariable)];
   for (const name of ['members', 'checks', 'disk'] as const)
     if (flags[name] !== undefined) words.push(`--${name}`, String(flags[name]));
-  const replay = `crucible simulate ${[...words, '--plan', plan].map(shellWord).join(' ')}`;
+  const replay = `crucible replay ${[plan, ...words].map(shellWord).join(' ')}`;
   const summary = withoutSecrets(failure.summary);
   return `${summary}\nTrace, with the nodes' messages and logs: ${trace}\nReplay: ${replay}`;
 }

@@ -63,7 +63,7 @@ const helpSections = [
 export function validateCommand(): Command {
   const groups = {
     'Common options':
-      '--target --endpoints --profile --known --update-known --markdown --html --json',
+      '--target --endpoints --profile --known --update-known --baseline --markdown --html --json',
   };
   return newCommand('validate', flags, [allowHelp, ...helpSections], groups)
     .argument('[target]', 'the same as --target')

@@ -6,40 +6,45 @@ import {
   EXPLORE,
   nothing,
   profiles,
-  scenarios,
-  situations,
   workloadNames,
   type Amounts,
 } from '../../../chaos';
 import { API } from '../../../chaos/validate/results';
 import { quickSteps } from '../../../chaos/verify/quick';
 import { startTask } from '../../runtime/command/interrupt';
-import { baselineFlags, baselineFromOptions, diffFlag } from '../baselineOptions';
-import { earlierFlag } from '../knownPlans';
+import { baselineFromOptions } from '../baselineOptions';
 import { invocationOf, recordOptions } from '../invocation';
 import { listTests, listFlag } from '../listTests';
 import { positiveInteger } from '../numbers';
-import { finishRun, runFlags, rowsFlags, planOf } from '../runOutput';
+import { finishRun, rowsFlags, planOf } from '../runOutput';
 import { nameListParser } from '../usage/names';
 import { checkBinaries } from '../verify/binaryCheck';
 import { checkApiServerOption } from '../verify/apiServerOption';
 import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
-import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
+import { settleTarget, targetFromOptions } from '../verify/targetOptions';
 import { runVerify } from '../verify/verify';
-import { examples, paragraph, runExitCodes } from '../help/layout';
+import { examples, onRequest, paragraph, runExitCodes } from '../help/layout';
 import { duration } from '../units';
 import { Mistake, withoutOperand } from '../usage/mistake';
-import { type Flags, type OptionsOf, newCommand } from '../flags';
+import { type Flags, type OptionsOf, newCommand, requireOnly } from '../flags';
 import { allowHelp } from '../verify/storeInUse';
-
-const partNames = ['simulation', API, EXPLORE, 'requests', 'situations', 'workloads'];
-const situationNames = situations.map(({ name }) => name);
+import {
+  allWorkloadNames,
+  partNames,
+  selectionOf,
+  situationNames,
+  testNames,
+  type Selection,
+} from '../testNames';
+import { chaosInvocationOf, runChaos, scenarioFlags } from './chaos';
 
 const helpSections = [
+  paragraph(`Parts: ${partNames.join(', ')}. Workloads: ${workloadNames.join(', ')}.`),
   examples(
-    ['A first verdict in about a minute; needs only Node.js', 'crucible verify --quick'],
-    ['All short tests on the built-in reference store', 'crucible verify'],
+    ['A first verdict; needs only Node.js', 'crucible verify --quick'],
     ['Three members of the etcd on PATH, for longer', 'crucible verify etcd --minutes 10'],
+    ['In CI: fail only on new findings', 'crucible verify etcd --known known.yaml'],
+    ['One workload and one situation', 'crucible verify etcd --only txn,stored-leases'],
     ['Three containers of any etcd-compatible image', 'crucible verify image:registry/etcd:v3.6'],
     [
       'A live cluster: clients and checks, but no faults',
@@ -51,72 +56,50 @@ const helpSections = [
       'crucible verify store.yaml --profile kubernetes',
     ],
     ['What a branch broke', 'crucible verify etcd:new/etcd --baseline etcd:old/etcd'],
-    ['In CI: fail only on new findings', 'crucible verify etcd --known known.yaml'],
   ),
-  paragraph('A time is a number in the unit of its flag, or a duration: 90s, 5m, 1h30m.'),
+  onRequest(paragraph('A time is a number in the unit of its flag, or a duration: 90s, 1h30m.')),
+  allowHelp,
   runExitCodes,
 ];
 
 const optionGroups = {
   'Common options':
-    '--target --endpoints --quick --minutes --profile --known --update-known --seed --out',
-  'What to run': '--list --only --step --workload --situation --clients --apiserver',
+    '--target --endpoints --quick --minutes --only --list --profile --known --update-known ' +
+    '--baseline --seed --json',
   'Work of each part':
-    '--cases --simulation-seconds --seeds --request-seconds --situation-seconds --seconds',
+    '--cases --simulation-seconds --seeds --request-seconds --situation-seconds --seconds ' +
+    '--clients --apiserver',
 };
 
-const selections = ['only', 'workload', 'situation', 'apiserver', 'cases'];
+const selections = ['workload', 'situation', 'apiserver', 'cases'];
 const amounts = ['seconds', 'seeds', 'simulationSeconds', 'requestSeconds', 'situationSeconds'];
 const secondsOrZero = duration('seconds', { allowsZero: true });
 const { cases, simulation, requests, workloads } = defaultAmounts;
 
 const flags = {
-  ...targetFlags,
-  ...profileFlag,
+  ...scenarioFlags,
   ...listFlag,
-  ...runFlags,
-  ...earlierFlag,
-  ...baselineFlags,
-  ...diffFlag,
   ...rowsFlags,
   '--auth': 'enable authentication; workloads run as an etcd user other than root',
   '--quick': {
-    help:
-      'run only short steps: the conformance table, random requests, kills, a lagging ' +
-      'follower, memory and a few generated cases',
+    help: `run only short forms of ${quickSteps.join(', ')}`,
     conflicts: [...selections, ...amounts],
   },
-  '--step <names>': {
-    help: `steps of --quick to run: ${quickSteps.join(', ')}`,
-    parse: nameListParser('step', quickSteps),
-    implies: { quick: true },
+  '--only <names>': {
+    help: 'parts, workloads, situations or scenarios to run',
+    parse: nameListParser('test', testNames),
   },
+  '--step <names>': { parse: nameListParser('step', quickSteps), implies: { quick: true } },
+  '--workload <names>': { parse: nameListParser('workload', allWorkloadNames) },
+  '--situation <names>': { parse: nameListParser('situation', situationNames) },
   '--members <n>': {
     help: 'number of members for the workloads and the crash sweep (default: 3; sweep: 3 and 1)',
     parse: parseMemberCount,
   },
   '--clients <n>': { help: 'concurrent clients', parse: positiveInteger, default: 10 },
-  '--minutes <time>': {
-    help:
-      'deadline of the run; starts every part first, shrinks last, and fills spare time ' +
-      '(default: none, and a fixed amount of work, which takes several minutes)',
-    parse: duration('minutes'),
-  },
   '--apiserver <path>':
     `kube-apiserver binary for the ${API_SERVER_TEST_NAME} workload; ` +
     'needs the kubernetes profile',
-  '--workload <names>': {
-    help: `workloads to run: ${workloadNames.join(', ')} (default: set by the profile)`,
-    parse: nameListParser('workload', [...workloadNames, API_SERVER_TEST_NAME]),
-  },
-  '--situation <names>': {
-    help: 'situations (fixed tests, each on a new cluster) to run (default: all short ones)',
-    parse: nameListParser('situation', situationNames),
-  },
-  '--only <parts>': {
-    help: `parts to run: ${partNames.join(', ')} (default: all)`,
-    parse: nameListParser('part', partNames),
-  },
   '--cases <n>': {
     help:
       `number of generated cases of ${EXPLORE} ` +
@@ -153,7 +136,7 @@ type VerifyOptions = OptionsOf<typeof flags>;
 
 export function verifyCommand(): Command {
   return (
-    recordOptions(newCommand('verify', flags, [allowHelp, ...helpSections], optionGroups))
+    recordOptions(newCommand('verify', flags, helpSections, optionGroups))
       .argument('[target]', 'the same as --target')
       // Extra operands get their own error.
       .allowExcessArguments()
@@ -167,28 +150,19 @@ export function verifyCommand(): Command {
 
 /** Rejects the name of a test in place of the target, and shows how to run that test. */
 function rejectTestName(operand: string): void {
-  const selectors = {
-    '--situation': situationNames,
-    '--workload': workloadNames,
-    '--only': partNames,
-  };
-  const [flag] =
-    Object.entries<readonly string[]>(selectors).find(([, names]) => names.includes(operand)) ?? [];
-  if (flag !== undefined) {
-    throw new Mistake(`"${operand}" is not a target; select it with ${flag}`, (words) => [
-      ...withoutOperand(operand)(words),
-      flag,
-      operand,
-    ]);
-  }
-  if (scenarios.some(({ name }) => name === operand)) {
-    throw new Mistake(`"${operand}" is a scenario of chaos`, (words) => words.with(0, 'chaos'));
-  }
+  if (!testNames.includes(operand)) return;
+  throw new Mistake(`"${operand}" is not a target; select it with --only`, (words) => [
+    ...withoutOperand(operand)(words),
+    '--only',
+    operand,
+  ]);
 }
 
 async function verify(_: unknown, options: VerifyOptions, command: Command): Promise<void> {
   if (options.list === true) return listTests(options);
-  await checkApiServerOption(options);
+  const selection = selectionOf(options);
+  if (selection.scenarios) return verifyScenarios(selection.scenarios, options, command);
+  await checkApiServerOption({ ...options, workload: selection.workloads ?? [] });
   const { profile, apiserver, members } = options;
   using task = startTask();
   const baseline = baselineFromOptions(options);
@@ -202,12 +176,13 @@ async function verify(_: unknown, options: VerifyOptions, command: Command): Pro
     baseline,
     diff: options.diff,
     isQuick: options.quick === true,
-    steps: options.step,
-    hasTable: isSelected(options, API),
-    amounts: amountsOf(options),
-    situations: options.situation,
+    steps: selection.steps,
+    hasTable: isSelected(selection, API),
+    amounts: amountsOf(options, selection),
+    hasCaseCount: options.cases !== undefined,
+    situations: selection.situations,
     profile,
-    workloads: isSelected(options, 'workloads') ? (options.workload ?? usual) : [],
+    workloads: isSelected(selection, 'workloads') ? (selection.workloads ?? usual) : [],
     apiServer: apiserver,
     clients: options.clients,
     memberCount: members,
@@ -215,22 +190,32 @@ async function verify(_: unknown, options: VerifyOptions, command: Command): Pro
   finishRun(run, options, task);
 }
 
-function isSelected({ only }: VerifyOptions, part: string): boolean {
-  return only?.includes(part) ?? true;
+function verifyScenarios(
+  names: readonly string[],
+  options: VerifyOptions,
+  command: Command,
+): Promise<void> {
+  const applicable = { ...scenarioFlags, '--only': {}, '--quick': {}, '--members': {} };
+  requireOnly(command, applicable, 'scenarios');
+  return runChaos(names, options, chaosInvocationOf(command, names));
+}
+
+function isSelected({ parts }: Selection, part: string): boolean {
+  return parts?.includes(part) ?? true;
 }
 
 /** Returns the work of each part: its default, unless a flag gives a time or leaves it out. */
-function amountsOf(options: VerifyOptions): Amounts {
+function amountsOf(options: VerifyOptions, selection: Selection): Amounts {
   const { seeds, simulationSeconds, requestSeconds, situationSeconds, seconds } = options;
   const amountOf = <Part extends keyof Amounts>(part: Part, time: number | undefined) => {
-    if (!isSelected(options, part)) return nothing;
+    if (!isSelected(selection, part)) return nothing;
     return time === undefined ? defaultAmounts[part] : { seconds: time };
   };
-  const isCounted = seeds !== undefined && isSelected(options, 'simulation');
+  const isCounted = seeds !== undefined && isSelected(selection, 'simulation');
   // Commands from before `explore` limit all generated requests with this time, and stay as short.
-  const isLimited = requestSeconds !== undefined && options.only?.includes(EXPLORE) !== true;
+  const isLimited = requestSeconds !== undefined && selection.parts?.includes(EXPLORE) !== true;
   return {
-    cases: isSelected(options, EXPLORE) ? (options.cases ?? (isLimited ? 0 : cases)) : 0,
+    cases: isSelected(selection, EXPLORE) ? (options.cases ?? (isLimited ? 0 : cases)) : 0,
     simulation: isCounted ? { count: seeds } : amountOf('simulation', simulationSeconds),
     requests: amountOf('requests', requestSeconds),
     situations: amountOf('situations', situationSeconds),

@@ -29,8 +29,9 @@ const helpSections = [
 ];
 
 const optionGroups = {
-  'Common options': '--loop --redis --can --results --builds --threads',
-  'Jobs of --loop': '--run --target --runtime --minutes --seeds --from --jobs',
+  'Common options': '--loop --run --target --minutes --redis --can --results --threads',
+  'Jobs of --loop': '--runtime --seeds --from --jobs',
+  Bisection: '--builds',
 };
 
 const workerFlags = {

@@ -13,8 +13,9 @@ import { groupOptions } from './optionGroups';
 
 const ROOT = join(__dirname, '../../..');
 
-function helpOf(command: Command): string {
+function helpOf(command: Command, isFull = true): string {
   let help = '';
+  command.setOptionValue('helpAll', isFull);
   command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
   return help;
 }
@@ -22,15 +23,34 @@ function helpOf(command: Command): string {
 const headingsOf = (help: string): readonly string[] => help.match(/^\w[\w -]+(?=:$)/gm)!;
 
 const everyCommand = commands.flatMap(({ name }) => leafCommands(name));
-const helps = [
+const withParents = [
   ...new Set([buildProgram([]), ...everyCommand.flatMap((one) => [one, one.parent!])]),
-].map(helpOf);
+];
+const helps = withParents.map((command) => helpOf(command));
+const briefHelps = withParents.map((command) => helpOf(command, false));
+const flagsIn = (help: string): readonly string[] => help.match(/(?<=^ {2}(?:-\w, )?)--[\w-]+/gm)!;
 
 describe('the help', () => {
   it('fits 80 columns', () => {
-    expect(helps.flatMap((help) => help.split('\n')).filter(({ length }) => length > 80)).toEqual(
-      [],
-    );
+    const lines = [...helps, ...briefHelps].flatMap((help) => help.split('\n'));
+    expect(lines.filter(({ length }) => length > 80)).toEqual([]);
+  });
+
+  it('has at most 50 lines and a dozen flags, besides the two that ask for help', () => {
+    const isLong = (help: string): boolean =>
+      help.trimEnd().split('\n').length > 50 || flagsIn(help).length > 14;
+    expect(briefHelps.filter(isLong)).toEqual([]);
+  });
+
+  it('lists the other flags with --help-all, but no synonyms', () => {
+    const flagsWith = (flag: string): readonly string[] => {
+      const argv = ['dist/src/cli/main.js', 'verify', flag];
+      return flagsIn(execFileSync(process.execPath, argv, { cwd: ROOT, encoding: 'utf8' }));
+    };
+    const [brief, full] = [flagsWith('--help'), flagsWith('--help-all')];
+    expect(brief).toEqual(expect.arrayContaining(['--only', '--baseline', '--help-all']));
+    expect(full).toEqual(expect.arrayContaining([...brief, '--cases', '--webhook']));
+    expect(full.filter((flag) => /^--(?:step|workload|situation)$/.test(flag))).toEqual([]);
   });
 
   it('says where to start, and lists the commands for developers last', () => {

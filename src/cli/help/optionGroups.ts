@@ -1,7 +1,10 @@
 /** Arranges the flags of a command under headings, with the common ones first. */
 import type { Command, Option } from 'commander';
 
-/** The flags under each heading, separated by spaces, in the order in which the help lists them. */
+/**
+ * The flags under each heading, separated by spaces, in the order in which the help lists them.
+ * `--help` shows only the `Common options`, of which a command should have about a dozen.
+ */
 export type OptionGroups = Readonly<Record<string, string>>;
 
 /** The headings of flags that several commands have. */
@@ -22,7 +25,7 @@ export function groupOptions(command: Command, groups: OptionGroups): Command {
     ([heading, flags]) => flags.split(' ').map((flag) => ({ heading, flag })),
   );
   const rankOf = ({ long }: Option): number => places.findIndex(({ flag }) => flag === long);
-  for (const option of command.options) {
+  for (const option of command.options.filter(({ hidden }) => !hidden)) {
     const place = places[rankOf(option)];
     if (place === undefined) throw new Error(`${option.long} has no group in the help`);
     option.helpGroup(`${place.heading}:`);

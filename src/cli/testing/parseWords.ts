@@ -10,7 +10,11 @@ export async function parsed(line: string): Promise<Command> {
   let chosen: Command | undefined;
   const disarm = (command: Command): void => {
     if (command.commands.length > 0) command.commands.forEach(disarm);
-    else command.action(() => void (chosen = command));
+    else {
+      command.action(() => {
+        chosen = command;
+      });
+    }
   };
   disarm(program);
   await program.parseAsync(words, { from: 'user' }).catch((error: Error) => {

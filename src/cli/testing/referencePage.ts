@@ -7,7 +7,8 @@ import { commands } from '../commands/registry';
 import { buildProgram } from '../program';
 
 const INTRODUCTION =
-  '`crucible COMMAND --help` describes every flag with its default, and gives examples. ' +
+  '`crucible COMMAND --help` shows the common flags and a few examples, and `--help-all` shows ' +
+  'every flag with its default. ' +
   'A time is a number in the unit that the flag names, or a duration such as `90s` or `1h30m`. ' +
   'A size is written like `512MiB` or `8GiB`; `GB` and `G` also mean GiB.';
 

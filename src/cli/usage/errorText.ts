@@ -52,6 +52,7 @@ const commandSynonyms: ReadonlyMap<string, readonly string[]> = new Map([
   ['test', ['verify']],
   ['run', ['verify']],
   ['etcd', ['verify', 'etcd']],
+  ['explore', ['chaos', 'explore']],
   ['health', ['advise']],
   ['status', ['advise']],
   ['upgrade', ['rehearse']],
@@ -71,6 +72,8 @@ const flagSynonyms: readonly (readonly string[])[] = [
   ['--out', '--output', '--output-dir', '-o'],
   ['--workers', '--threads'],
   ['--rows', '--verbose'],
+  ['--only', '--scenario', '--scenarios'],
+  ['--help', '--help-all'],
 ];
 
 /** The unit of a bare number after each flag, so that a correction keeps the duration. */
@@ -118,15 +121,11 @@ function unknownFlag(command: Command, word: string): Mistake {
       words.toSpliced(words.indexOf(subcommand), 1).toSpliced(words.indexOf(word), 0, subcommand),
     );
   }
-  const options = command.createHelp().visibleOptions(command);
-  const flags = options.map(({ long }) => long!);
+  const options = [...command.options, ...command.createHelp().visibleOptions(command)];
+  const flags = [...new Set(options.map(({ long }) => long!))];
   if (flags.includes(typed)) {
     const meant = /^(?:false|f|0)$/i.test(value ?? '') ? [] : [typed];
     return new Mistake(`${typed} takes no value`, replacingWord(word, ...meant));
-  }
-  if (/^--scenarios?$/.test(typed) && command.name() === 'chaos') {
-    const meant = value === undefined ? [] : [value];
-    return new Mistake(`${message}: scenarios are arguments`, replacingWord(word, ...meant));
   }
   const advice = etcdctlFlags.find(([pattern]) => pattern.test(typed))?.[1];
   if (advice !== undefined && flags.includes('--endpoints'))

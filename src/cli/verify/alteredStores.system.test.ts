@@ -54,7 +54,7 @@ describe.each([
     const { cwd, run, report } = commandsIn();
     const steps = [op.put('a', '1'), op.range('a', { revision: 2 })];
     writeFileSync(join(cwd, 'plan.json'), planText({ cluster: { members: 1 }, steps }));
-    const replay = 'chaos explore --plan plan.json';
+    const replay = 'replay plan.json';
     expect(await run(replay, habits)).toMatchObject({ code: 0 });
     expect(await run(replay, `${habits},${DROPS_COUNT}`)).toMatchObject({ code: 1 });
     const scripts = report().properties.flatMap((one) => one.counterexample?.script ?? []);

@@ -7,7 +7,7 @@ import {
   type TargetChoice,
 } from '../../../chaos';
 import { positive } from '../numbers';
-import { nameList } from '../help/layout';
+import { nameList, onRequest } from '../help/layout';
 import { nameListParser } from '../usage/names';
 import { UsageError } from '../../runtime/command/usageError';
 import type { Flags, OptionsOf } from '../flags';
@@ -24,10 +24,12 @@ export const allowanceFlags = {
   '--own': 'the cluster is dedicated to this run: permit everything, at any rate',
 } satisfies Flags;
 
-export const allowHelp = nameList(
-  `On a live cluster, a run touches only keys under ${COMMON_PREFIX} and its own leases and ` +
-    'watches, and removes them at the end. --allow permits more:',
-  intrusionNames.map((name) => [name, intrusions[name]]),
+export const allowHelp = onRequest(
+  nameList(
+    `On a live cluster, a run touches only keys under ${COMMON_PREFIX} and its own leases and ` +
+      'watches, and removes them at the end. --allow permits more:',
+    intrusionNames.map((name) => [name, intrusions[name]]),
+  ),
 );
 
 /** Adds the permitted operations to the target, and prints them before the run starts. */

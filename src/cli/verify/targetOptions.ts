@@ -12,8 +12,8 @@ import type { Flags, OptionsOf } from '../flags';
 export const targetFlags = {
   '--target <target>': {
     help:
-      'store to test: reference (built in), etcd (from PATH), etcd:PATH, etcd:OLD,NEW (upgraded ' +
-      'during the run), image:REF, cluster:FILE or endpoints:URL,URL (a live cluster)',
+      'store to test: reference (built in), etcd (from PATH), etcd:PATH, etcd:OLD,NEW (an ' +
+      'upgrade), image:REF or cluster:FILE',
     default: 'reference',
   },
   '--etcd-flags <flags>': {

@@ -111,7 +111,7 @@ function workloadBlocks(): readonly string[] {
   const apiServer = apiServerTest({ binary: '', clients: 1, faults: [], seconds: 0 });
   return [
     '## Workloads',
-    '`crucible verify` runs the workloads of its `--profile`, or those named by `--workload`.',
+    '`crucible verify` runs the workloads of its `--profile`, or those named by `--only`.',
     table(
       ['Workload', 'Passes if', 'Profile'],
       [...rows, [code(apiServer.name), apiServer.promise, '`kubernetes`, with `--apiserver`']],
@@ -196,7 +196,7 @@ function situationBlocks(): readonly string[] {
     '## Situations',
     'A situation is a fixed test on its own cluster. A default `crucible verify` runs all ' +
       'that take less than two minutes. `crucible verify --list` says what each one checks, and ' +
-      '`--situation` selects them by name:',
+      '`--only` selects them by name:',
     `${codeList(names)}.`,
   ];
 }
@@ -208,7 +208,7 @@ function scenarioBlocks(): readonly string[] {
   const fixed = scenarios.filter((one) => !isTimed(one)).map(withMinutes);
   return [
     '## Scenarios',
-    '`crucible chaos --help` says what each [scenario](../test-a-store/chaos.md) checks. ' +
+    '`crucible chaos --list` says what each [scenario](../test-a-store/chaos.md) checks. ' +
       `The timed ones are ${codeList(scenarios.filter(isTimed).map(({ name }) => name))}.`,
     `The others do a fixed amount of work, in about this many minutes: ${fixed.join(', ')}.`,
   ];
