@@ -1,4 +1,4 @@
-/** Tests the manual's first example in another project, with its own copy of fast-check 4. */
+/** Tests the manual's first example in another project, with its own fast-check 4 or 5. */
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import {
@@ -25,8 +25,9 @@ afterAll(() => rmSync(PROJECT, { recursive: true, force: true }));
 /** Installs fast-check. Returns the reason if that fails, usually no network. */
 function installFastCheck(): string | undefined {
   writeFileSync(join(PROJECT, 'package.json'), '{ "name": "example", "private": true }');
+  const versions = ['fast-check@4', 'fast-check-5@npm:fast-check@5'];
   const flags = ['--no-audit', '--no-fund', '--loglevel=error', '--fetch-retries=0'];
-  const { status, stderr } = spawnSync('npm', ['install', ...flags, ...pinFlags, 'fast-check@4'], {
+  const { status, stderr } = spawnSync('npm', ['install', ...flags, ...pinFlags, ...versions], {
     cwd: PROJECT,
     encoding: 'utf8',
     timeout: 60_000,
@@ -145,5 +146,18 @@ describe('the first example in docs/write-tests/property.md', () => {
     const { out } = run(examples['readme0']!, 'readme0', format);
     const page = readFileSync(join(MODULES, 'raft-crucible-judge', 'README.md'), 'utf8');
     expect(out).toBe(codeBlocks(page, 'text')[0]);
+  });
+
+  if (Number.parseInt(process.versions.node, 10) < 22) {
+    it.todo('skipped: fast-check 5 needs Node.js 22');
+    return;
+  }
+  it('type-checks and finds the documented bug with fast-check 5', () => {
+    const program = examples['whole']!.replace("from 'fast-check'", "from 'fast-check-5'");
+    expect(program).toContain('fast-check-5');
+    // That version is only an ES module.
+    const files = write(program, 'five').filter((file) => file.endsWith('.mts'));
+    expect(check('typescript7', { module: 'node16' }, files)).toEqual({ code: 0, out: '' });
+    expect(run(program, 'five', 'esm').out).toMatch(/^not linearizable: .* cannot be linearized/);
   });
 });
