@@ -16,7 +16,7 @@ env:
 jobs:
   tests:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
@@ -31,7 +31,7 @@ jobs:
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
       - run: npm ci && npm test && npm run test:slow
         # Use new seeds instead of the fixed one of every commit. A failure prints its seed.
-        env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1' }
+        env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1', SEARCHES: all }
   audit:
     runs-on: ubuntu-latest
     timeout-minutes: 10
@@ -56,6 +56,21 @@ jobs:
         env: { CHAOS_RUNTIME: container }
       - if: ${{ !cancelled() }}
         run: npm run verify -- --seed ${{ github.run_id }}
+  etcd-in-containers:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 22, cache: npm }
+      - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
+      - run: npm ci && npm run build && .ci/dockerImages
+      # In that etcd, a progress notification can overtake events (etcd-io/etcd#15220). A watch that
+      # ends at that moment misses them, and the next event lacks its previous value.
+      - run: >-
+          .ci/expectVerdicts fail 'watch-bookmarkable?,watch-reliable?,watch-prev-kv?' --
+          node dist/src/cli/main.js verify etcd --runtime container --only txn
+          --seed ${{ github.run_id }}
   situations:
     runs-on: ubuntu-latest
     timeout-minutes: 90

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
+import { describeSearch } from '../../../properties/setup/describeSearch';
 import type { PropertyResult } from '../../../reports';
 import { RangeRequest_SortTarget, type TxnRequest } from '../../../src/api';
 import { op } from '../../../src/history';
@@ -110,21 +111,6 @@ describe('the random request test', () => {
     expect(finding).toMatchObject({ signature, trigger: 'client' });
     expect(counterexample!.lines.length).toBeLessThanOrEqual(12);
   });
-
-  it.each(faultyStores)(
-    'reports the same signature with other seeds, for a store that %s',
-    async (_, signature, defect) => {
-      const store = await FaultyStore.start(defect);
-      try {
-        for (const seed of ['a', 'b', 'c']) {
-          const resultOf = await runSearch(store.urls, SEQUENCES_MAX, seed);
-          expect(resultOf('requests').finding!.signature).toBe(signature);
-        }
-      } finally {
-        await store.close();
-      }
-    },
-  );
 
   it('fails on a store that sends malformed responses, without aborting the run', async () => {
     const resultOf = await searchFaulty({
@@ -235,10 +221,27 @@ it('an interrupted random request test does not mark unfinished checks as passed
   }
 });
 
-if (findOnPath('etcd') === undefined) {
-  it.todo('skipped: no etcd on PATH');
-} else {
-  it('the random request test finds a request that crashes etcd, and shrinks it', async () => {
+describeSearch('the random request test', () => {
+  it.each(faultyStores)(
+    'reports the same signature with other seeds, for a store that %s',
+    async (_, signature, defect) => {
+      const store = await FaultyStore.start(defect);
+      try {
+        for (const seed of ['a', 'b', 'c']) {
+          const resultOf = await runSearch(store.urls, SEQUENCES_MAX, seed);
+          expect(resultOf('requests').finding!.signature).toBe(signature);
+        }
+      } finally {
+        await store.close();
+      }
+    },
+  );
+
+  if (findOnPath('etcd') === undefined) {
+    it.todo('skipped: no etcd on PATH');
+    return;
+  }
+  it('finds a request that crashes etcd, and shrinks it', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'crucible-requests-'));
     try {
       const properties = await checkRequests({
@@ -258,7 +261,7 @@ if (findOnPath('etcd') === undefined) {
       rmSync(directory, { recursive: true, force: true });
     }
   });
-}
+});
 
 it("the random request test shows each member's data if the members diverge", async () => {
   const store = await FaultyStore.start(

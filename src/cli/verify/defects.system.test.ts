@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nothing } from '../../../chaos';
 import { inParallel } from '../../../chaos/stage';
+import { describeSearch } from '../../../properties/setup/describeSearch';
 import { diagnose, type PropertyResult } from '../../../reports';
 import { ProgressLine } from '../../runtime/command/progress';
 import { defects, limitedStores } from '../../../chaos/testing/faultyStores/defects';
@@ -77,18 +78,18 @@ async function search(spec: NamedDefect | (typeof limitedStores)[number]): Promi
   }
 }
 
-beforeAll(async () => {
-  runsDirectory = mkdtempSync(join(tmpdir(), 'crucible-defects-'));
-  const stores = [...defects, ...limitedStores];
-  await inParallel(stores.length, CONCURRENCY, (i) => search(stores[i]!));
-}, 900_000);
-afterAll(() => rmSync(runsDirectory, { recursive: true, force: true }));
-
 function verdictsOf(name: string): Readonly<Record<string, string>> {
   return Object.fromEntries(results.get(name)!.map(({ id, verdict }) => [id, verdict]));
 }
 
-describe('verify on a store with a planted defect or a missing feature', () => {
+describeSearch('verify on a store with a planted defect or a missing feature', () => {
+  beforeAll(async () => {
+    runsDirectory = mkdtempSync(join(tmpdir(), 'crucible-defects-'));
+    const stores = [...defects, ...limitedStores];
+    await inParallel(stores.length, CONCURRENCY, (i) => search(stores[i]!));
+  }, 900_000);
+  afterAll(() => rmSync(runsDirectory, { recursive: true, force: true }));
+
   it.each(defects.map((defect) => [defect.name, defect] as const))(
     'detects a store that: %s',
     (name, defect) => {

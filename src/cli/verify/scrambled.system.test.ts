@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import { Random, reportOf, runChaos, workloadNames, workloads } from '../../../chaos';
 import { checkRequests } from '../../../chaos/searches/requests/requests';
 import { endpoints } from '../../../chaos/targets/endpoints';
+import { describeSearch } from '../../../properties/setup/describeSearch';
 import { propertyRuns } from '../../../properties/setup/propertyRuns';
 import { writeReports } from '../../../reports';
 import { ProgressLine } from '../../runtime/command/progress';
@@ -33,36 +34,38 @@ async function forScrambledStores(runs: number, trial: Trial): Promise<void> {
   await fc.assert(property, { numRuns: propertyRuns(runs), endOnFailure: true });
 }
 
-it.each(workloadNames)('the %s workload survives randomly corrupted responses', (name) =>
-  forScrambledStores(1, async (urls, seed, directory) => {
-    const result = await runChaos({
-      target: endpoints({ urls, isOwn: true }),
-      workload: { ...workloads[name]!(), restMs: 0 },
-      faults: [],
-      seconds: 1,
-      clients: 4,
-      healLimitMs: 1_000,
-      checkLimitMs: 1_000,
-      seed,
-      directory,
-    });
-    writeReports(reportOf([result], { title: name, command: 'crucible verify' }), directory);
-    expect(result.history.history.operations.length).toBeGreaterThan(0);
-  }),
-);
+describeSearch('with randomly corrupted responses', () => {
+  it.each(workloadNames)('the %s workload survives', (name) =>
+    forScrambledStores(1, async (urls, seed, directory) => {
+      const result = await runChaos({
+        target: endpoints({ urls, isOwn: true }),
+        workload: { ...workloads[name]!(), restMs: 0 },
+        faults: [],
+        seconds: 1,
+        clients: 4,
+        healLimitMs: 1_000,
+        checkLimitMs: 1_000,
+        seed,
+        directory,
+      });
+      writeReports(reportOf([result], { title: name, command: 'crucible verify' }), directory);
+      expect(result.history.history.operations.length).toBeGreaterThan(0);
+    }),
+  );
 
-it('the request fuzzer does not crash on randomly corrupted responses', () =>
-  forScrambledStores(3, async (urls, seed, directory) => {
-    const results = await checkRequests({
-      target: { kind: 'endpoints', urls, isOwn: true },
-      amount: { count: 10 },
-      findingsMax: 3,
-      seed,
-      directory,
-      progress: new ProgressLine({ isTTY: false, write: () => undefined }),
-      signal: new AbortController().signal,
-    });
-    // A random error need not recur in a replay, and its result is then inconclusive.
-    expect(results[0]).toMatchObject({ id: 'requests', counterexample: {} });
-    expect(results[0]!.verdict).not.toBe('ok');
-  }));
+  it('the request fuzzer does not crash', () =>
+    forScrambledStores(3, async (urls, seed, directory) => {
+      const results = await checkRequests({
+        target: { kind: 'endpoints', urls, isOwn: true },
+        amount: { count: 10 },
+        findingsMax: 3,
+        seed,
+        directory,
+        progress: new ProgressLine({ isTTY: false, write: () => undefined }),
+        signal: new AbortController().signal,
+      });
+      // A random error need not recur in a replay, and its result is then inconclusive.
+      expect(results[0]).toMatchObject({ id: 'requests', counterexample: {} });
+      expect(results[0]!.verdict).not.toBe('ok');
+    }));
+});
