@@ -24,14 +24,13 @@ export interface KillOptions {
   readonly swarm?: SwarmOptions | undefined;
   /** Maximum number of simulations spent on shrinking a failing plan. Default 200. */
   readonly shrinkRunsMax?: number;
-  /** A seed or plan that takes longer counts as a hang, which kills the mutant. Default 120 s. */
-  readonly seedMsMax?: number;
   /** Stored simulator plans (regression cases), which run before the seeds. Default: none. */
   readonly plans?: readonly StoredPlan[];
   readonly signal?: AbortSignal | undefined;
 }
 
 const WORKER_ENTRY = 'properties/mutants/hunt.ts';
+/** A seed or plan that takes longer counts as a hang, which kills the mutant. */
 const SEED_MS_MAX = 120_000;
 /** Timeouts count ticks of this interval, not wall time, so a suspended machine is not a hang. */
 const TICK_MS = 1_000;
@@ -58,7 +57,7 @@ export async function testMutant(
 }
 
 function resultOf(worker: Worker, firstSeed: number, options: KillOptions): Promise<MutantResult> {
-  const { seedMsMax = SEED_MS_MAX, signal } = options;
+  const { signal } = options;
   return new Promise((resolve, reject) => {
     let trial: Trial = { seed: firstSeed };
     let spentMs = 0;
@@ -70,7 +69,7 @@ function resultOf(worker: Worker, firstSeed: number, options: KillOptions): Prom
     const onAbort = (): void => settle(() => reject(new Error('interrupted')));
     const clock = setInterval(() => {
       spentMs += TICK_MS;
-      if (spentMs >= seedMsMax) settle(() => resolve(hangResult(trial, firstSeed, seedMsMax)));
+      if (spentMs >= SEED_MS_MAX) settle(() => resolve(hangResult(trial, firstSeed)));
     }, TICK_MS);
     signal?.addEventListener('abort', onAbort);
     worker.on('message', (message: MutantWorkerMessage) => {
@@ -85,11 +84,11 @@ function resultOf(worker: Worker, firstSeed: number, options: KillOptions): Prom
   });
 }
 
-function hangResult(trial: Trial, firstSeed: number, seedMsMax: number): MutantResult {
+function hangResult(trial: Trial, firstSeed: number): MutantResult {
   const finding = {
     check: 'noHang',
     sentence: 'Every event is handled in a bounded time.',
-    details: `${describeTrial(trial)} took more than ${seedMsMax} ms`,
+    details: `${describeTrial(trial)} took more than ${SEED_MS_MAX} ms`,
   };
   const seeds = 'seed' in trial ? trial.seed - firstSeed + 1 : 0;
   return { seeds, caught: { trial, finding, simulated: undefined } };

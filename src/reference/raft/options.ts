@@ -21,8 +21,6 @@ export interface RaftOptions {
   readonly nowMs?: () => number;
   /** The election timeout in milliseconds. Required only for lease reads. */
   readonly electionTimeoutMs?: number;
-  /** Fraction by which the lease is shortened to allow for clock drift, in [0, 1). Default 0.1. */
-  readonly leaseDrift?: number;
   /** Makes a leader step down when it is removed or demoted. Default true. */
   readonly stepDownOnRemoval?: boolean;
   /**

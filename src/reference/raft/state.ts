@@ -29,6 +29,8 @@ import { MIB } from '../../basics/sizes';
 
 /** Bytes of entries per read when the log is scanned at startup. */
 const SCAN_BYTES = MIB;
+/** The fraction by which a lease is shortened, to allow for clock drift. */
+const LEASE_DRIFT = 0.1;
 
 /** The options with all defaults filled in. */
 export interface RaftSettings {
@@ -64,8 +66,6 @@ function settingsOf(options: RaftOptions): RaftSettings {
   if (leaseReads && (options.nowMs === undefined || options.electionTimeoutMs === undefined)) {
     fail('lease reads need nowMs and electionTimeoutMs');
   }
-  const drift = options.leaseDrift ?? 0.1;
-  if (!(drift >= 0 && drift < 1)) fail(`leaseDrift ${drift} is outside [0, 1)`);
   // A follower's first tick may come right after a heartbeat, so the lease is one tick shorter.
   const minTimeoutFraction = (electionTicks - 1) / electionTicks;
   return {
@@ -76,7 +76,7 @@ function settingsOf(options: RaftOptions): RaftSettings {
     checkQuorum,
     leaseReads,
     nowMs: options.nowMs ?? (() => 0),
-    leaseMs: (options.electionTimeoutMs ?? 0) * minTimeoutFraction * (1 - drift),
+    leaseMs: (options.electionTimeoutMs ?? 0) * minTimeoutFraction * (1 - LEASE_DRIFT),
     stepDownOnRemoval: options.stepDownOnRemoval ?? true,
     allowSelfRemoval: options.allowSelfRemoval ?? false,
     validateChanges: options.validateChanges ?? true,
