@@ -62,9 +62,10 @@ export function readKnownFile(text: string): {
     },
     Alias: (_, alias) => {
       const target = anchors.get(alias.source);
-      if (target !== undefined) return void targets.set(alias, target);
       const pattern = `*${alias.source}`;
-      reject(alias, `YAML reads ${pattern} as an alias; put the pattern in quotes: "${pattern}"`);
+      const advice = `YAML reads ${pattern} as an alias; put the pattern in quotes: "${pattern}"`;
+      if (target === undefined) reject(alias, advice);
+      else targets.set(alias, target);
     },
   });
   const [error] = document.errors;

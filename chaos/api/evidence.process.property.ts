@@ -243,7 +243,10 @@ describe('a chaos test', () => {
   });
 
   const skipReason = fileGateSkipReason();
-  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+  if (skipReason !== undefined) {
+    it.todo(`skipped: ${skipReason}`);
+    return;
+  }
 
   it(
     'passes a power failure only if the store wrote to that disk',

@@ -12,7 +12,9 @@ import { Project, ROOT } from './testing/project';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
 
 let project: Project;
-beforeEach(() => void (project = new Project()));
+beforeEach(() => {
+  project = new Project();
+});
 afterEach(() => project.remove());
 
 const read = (name: string): string => readFileSync(join(project.folder, name), 'utf8');
@@ -58,7 +60,10 @@ it('the Jest examples in the manual pass', async () => {
 
 describe('the example of a crash sweep', () => {
   const skipReason = fileGateSkipReason();
-  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+  if (skipReason !== undefined) {
+    it.todo(`skipped: ${skipReason}`);
+    return;
+  }
 
   it('finds a store that cannot start after a torn record', async () => {
     const [example] = codeBlocks(readPage('docs/write-tests/crashes.md'), 'js');

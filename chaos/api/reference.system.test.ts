@@ -92,7 +92,10 @@ test('write() stops as soon as all members have crashed, and reports the crash',
 
 describe('aimed faults', () => {
   const skipReason = fileGateSkipReason();
-  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+  if (skipReason !== undefined) {
+    it.todo(`skipped: ${skipReason}`);
+    return;
+  }
 
   test(
     'at a file call, at a message and on a file take effect, and lose no write',

@@ -134,7 +134,10 @@ export class FileCallTrap {
 
   /** Waits for a crash that is under way, and lets held calls proceed. Returns the crash state. */
   async remove(): Promise<BuiltState | undefined> {
-    if (this.effect === undefined) return void this.stopIntercepting();
+    if (this.effect === undefined) {
+      this.stopIntercepting();
+      return undefined;
+    }
     return this.effect.finally(this.stopIntercepting);
   }
 

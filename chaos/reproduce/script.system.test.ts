@@ -101,7 +101,10 @@ for (const kind of hasTools ? (['etcd', 'reference'] as const) : []) {
 }
 
 describe('a script for etcd', () => {
-  if (!hasTools) return void it.todo('skipped: needs etcd and curl');
+  if (!hasTools) {
+    it.todo('skipped: needs etcd and curl');
+    return;
+  }
 
   it('keeps watches on one stream, whatever happens between their creations', async () => {
     await using stage = await open('etcd');

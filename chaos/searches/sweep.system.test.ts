@@ -53,7 +53,10 @@ function referenceResults(scenario: Scenario, point: string) {
 
 describe('the crash sweep', () => {
   const skipReason = fileGateSkipReason();
-  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+  if (skipReason !== undefined) {
+    it.todo(`skipped: ${skipReason}`);
+    return;
+  }
   /** The member responds once its log entry is in a buffer, which it writes a moment later. */
   const writesLate: PlantedDefect = {
     module: 'storage/fileDisk',
@@ -169,7 +172,10 @@ describe('the crash sweep', () => {
 });
 
 describe('message faults', () => {
-  if (!canIdentifySockets()) return void it.todo('skipped: links between processes need Linux');
+  if (!canIdentifySockets()) {
+    it.todo('skipped: links between processes need Linux');
+    return;
+  }
   const forgetsVote: PlantedDefect = {
     module: 'storage/logStore',
     className: 'LogStore',

@@ -131,7 +131,10 @@ describe('the TCP proxies between members', () => {
 });
 
 describe.each(['a proxied port', 'any port'])('UDP that a member sends from %s', (source) => {
-  if (!canIdentifySockets()) return void it.todo('skipped: needs Linux');
+  if (!canIdentifySockets()) {
+    it.todo('skipped: needs Linux');
+    return;
+  }
   let proxies: LinkProxies;
   let a: UdpSocket;
   let b: UdpSocket;

@@ -8,7 +8,9 @@ import { wholeLog } from './logFiles';
 import { MemberProcess } from './memberProcess';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-logs-'));
-beforeAll(() => void (process.env['CRUCIBLE_LOG_MIB'] = '1'));
+beforeAll(() => {
+  process.env['CRUCIBLE_LOG_MIB'] = '1';
+});
 afterAll(() => {
   delete process.env['CRUCIBLE_LOG_MIB'];
   rmSync(DIRECTORY, { recursive: true, force: true });

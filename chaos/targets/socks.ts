@@ -50,7 +50,10 @@ export function acceptSocks<Route>(
     socket.off('data', onData).pause();
     const route = routeTo(localPortOf(bytes.subarray(0, length)));
     const reply = Buffer.of(VERSION, route ? SUCCEEDED : NOT_ALLOWED, 0, IPV4, 0, 0, 0, 0, 0, 0);
-    if (route === undefined) return void socket.end(reply).resume();
+    if (route === undefined) {
+      socket.end(reply).resume();
+      return;
+    }
     socket.off('end', abandon).write(reply);
     socket.unshift(bytes.subarray(length));
     onRoute(route);

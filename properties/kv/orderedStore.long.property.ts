@@ -131,7 +131,9 @@ describe('an idle OverlayStore', () => {
 test('a failed write to the backing table stops OverlayStore and fails all pending syncs', () => {
   const table = new MemoryTables((run) => run()).open();
   let finish: (error: Error | undefined) => void = () => undefined;
-  table.write = (_, done) => void (finish = done);
+  table.write = (_, done) => {
+    finish = done;
+  };
   const reported: unknown[] = [];
   const store = new OverlayStore(table, { failed: (error) => reported.push(['failed', error]) });
   store.batch([{ key: 'a', value: Uint8Array.of(1) }]);

@@ -107,7 +107,9 @@ interface PartialRead {
 function run({ isDurable, list }: ValueOf<typeof inputs>): void {
   const machine = newMachine(isDurable);
   let reads: PartialRead[] = [];
-  const advanceReads = (): void => void (reads = reads.filter((reading) => !reading.next()));
+  const advanceReads = (): void => {
+    reads = reads.filter((reading) => !reading.next());
+  };
   for (const step of list) {
     const reading = runStep(machine, step, isDurable);
     if (reading !== undefined) reads.push(reading);

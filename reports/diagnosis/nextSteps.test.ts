@@ -22,7 +22,9 @@ import { reportWith, legacyMismatch } from './testing';
 import { findingDetails, upgradeLines } from './findingText';
 
 let root: string;
-beforeEach(() => void (root = mkdtempSync(join(tmpdir(), 'crucible-what-to-do-'))));
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'crucible-what-to-do-'));
+});
 afterEach(() => rmSync(root, { recursive: true }));
 
 function storeRun(report: RunReport, name: string): string {

@@ -24,8 +24,10 @@ async function listen(server: Server): Promise<string> {
 /** Starts a proxy that needs the login `me:p@ss`, and sends every tunnel to one address. */
 function proxyTo(address: string, targets: string[] = []): Promise<string> {
   const proxy = createServer().on('connect', ({ url = '', headers }, socket) => {
-    if (headers['proxy-authorization'] !== `Basic ${btoa('me:p@ss')}`)
-      return void socket.end('HTTP/1.1 407 Login\r\n\r\n');
+    if (headers['proxy-authorization'] !== `Basic ${btoa('me:p@ss')}`) {
+      socket.end('HTTP/1.1 407 Login\r\n\r\n');
+      return;
+    }
     targets.push(url);
     socket.write('HTTP/1.1 200 OK\r\n\r\n');
     const upstream = connect(Number(address.split(':')[1]), '127.0.0.1');

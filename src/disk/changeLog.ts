@@ -248,7 +248,10 @@ export class ChangeLog<I extends Inode> {
     if (!this.all.delete(change)) return;
     this.count(change, -1);
     this.uncommitted.delete(change);
-    if (change.type === 'name') return void this.names.delete(change);
+    if (change.type === 'name') {
+      this.names.delete(change);
+      return;
+    }
     const own = this.byFile.get(change.inode)!;
     if (own.delete(change) && own.size === 0) this.byFile.delete(change.inode);
   }

@@ -70,7 +70,11 @@ describe('a store whose operations mostly get no response', () => {
       ...common,
       operations: { get: key },
       start,
-      faults: { stop: (store) => void (store.isDown = true) },
+      faults: {
+        stop: (store) => {
+          store.isDown = true;
+        },
+      },
       sizes: { faults: 20 },
       report: (reached) => reports.push(reached),
     });

@@ -57,7 +57,9 @@ describe('the failover check', () => {
 
   it.each([3, 4, 5])('passes Raft with %d nodes, whose leader changes', async (count) => {
     let marks: Reached['marks'] = {};
-    const report = (reached: Reached) => void ({ marks } = reached);
+    const report = (reached: Reached) => {
+      ({ marks } = reached);
+    };
     await linearizable({ ...raftTest({}, { count }), ...search, failover: true, report });
     expect(marks['the leader changed']).toBeGreaterThan(20);
     expect(warn).not.toHaveBeenCalled();

@@ -114,7 +114,9 @@ describe('a linearizable() test that gathers too little evidence', () => {
         start: () => {
           let sum = 0;
           return {
-            add: (_: string, value: number) => void (sum += value),
+            add: (_: string, value: number) => {
+              sum += value;
+            },
             read: () => sum,
           };
         },

@@ -48,8 +48,12 @@ describe('the progress check', () => {
       return store;
     };
     type Store = ReturnType<typeof start>;
-    const inject = (store: Store) => void (store.isDown = true);
-    const heal = (store: Store) => void (store.isDown = false);
+    const inject = (store: Store) => {
+      store.isDown = true;
+    };
+    const heal = (store: Store) => {
+      store.isDown = false;
+    };
     const faults = [{ fault: 'stop', at: 2, for: 99 }];
     const examples = [{ operations: [{ f: 'get', argument: 'x' }], faults }];
     const test = { ...common, start, examples, numRuns: 1 };
@@ -62,7 +66,9 @@ describe('the progress check', () => {
   it('also works in real time', async () => {
     let isDown = false;
     const client = () => ({ get: () => (isDown ? Promise.reject(new Error('down')) : null) });
-    const inject = () => void (isDown = true);
+    const inject = () => {
+      isDown = true;
+    };
     const examples = [{ operations: [{ f: 'get', argument: 'x' }], faults: [{ fault: 'stop' }] }];
     const test = { ...common, client, examples, numRuns: 1, shrinks: false, progress: true };
     await linearizable({ ...test, faults: { stop: { inject, heal: () => (isDown = false) } } });

@@ -95,8 +95,10 @@ export class RunLoop {
               }
               this.guarded(world.run, event);
             } else this.guarded(immediate, undefined);
-            if (immediate === undefined && this.isReportDue)
-              return void this.report().then(step, reject);
+            if (immediate === undefined && this.isReportDue) {
+              void this.report().then(step, reject);
+              return;
+            }
             if (world.hasPromises) return settle();
           }
         } catch (error) {

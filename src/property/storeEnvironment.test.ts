@@ -36,7 +36,9 @@ class BackedUpStore {
     return new Promise((resolve) => this.copy('copy: nothing', () => resolve(value)));
   }
 
-  failover = () => void (this.hasFailedOver = true);
+  failover = () => {
+    this.hasFailedOver = true;
+  };
 }
 
 describe('simulated network links', () => {

@@ -21,7 +21,10 @@ describe('makeDirectories', () => {
     expect(() => makeDirectories(join(root, 'file', 'below'))).toThrow('ENOTDIR');
   });
 
-  if (!existsSync('/proc/self')) return void it.todo('skipped: needs Linux');
+  if (!existsSync('/proc/self')) {
+    it.todo('skipped: needs Linux');
+    return;
+  }
   it('throws ENOENT under /proc, where nothing can be created', () => {
     expect(() => makeDirectories('/proc/no-such-thing/below')).toThrow('ENOENT');
   });

@@ -60,7 +60,10 @@ const power = { faults: ['power'] } as const;
 
 describe('a sweep with an undo log', () => {
   const skipReason = fileGateSkipReason();
-  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+  if (skipReason !== undefined) {
+    it.todo(`skipped: ${skipReason}`);
+    return;
+  }
 
   it('passes a correct store', async () => {
     const result = await sweep('none', { faults: ['power', 'error', 'hold'], disk: 'posix' });

@@ -92,7 +92,7 @@ const watchPlants: Readonly<Record<string, Plant>> = {
   ),
   'hundreds-of-late-watches': plant(
     'cancels only 512 compacted watches of a stream',
-    hub('cancelCompacted', 'if (given[0].id > 512n) return void (given[0].next = this.revision);'),
+    hub('cancelCompacted', 'if (given[0].id > 512n) { given[0].next = this.revision; return; }'),
   ),
   'fragmented-watch-answers': plant(
     'marks the last fragment as incomplete',

@@ -47,7 +47,10 @@ describe('the ports of containers', () => {
     expect(await choiceFor(host, socketPath)).toEqual({ host, isLocal: false, warnings });
   });
 
-  if (process.platform !== 'linux') return void it.todo('skipped: needs Linux');
+  if (process.platform !== 'linux') {
+    it.todo('skipped: needs Linux');
+    return;
+  }
 
   it('are on loopback if the engine listens in this network namespace', async () => {
     const [socket, link] = [join(directory, 'engine'), join(directory, 'link')];

@@ -82,7 +82,10 @@ function prepare(directory: string) {
 
 describe('the journal model', () => {
   const skipReason = fileGateSkipReason() ?? loopDiskSkipReason();
-  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+  if (skipReason !== undefined) {
+    it.todo(`skipped: ${skipReason}`);
+    return;
+  }
   let root: string;
   let disk: LoopDisk;
 

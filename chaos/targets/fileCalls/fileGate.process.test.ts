@@ -23,7 +23,10 @@ it('the name of a crash point is the same in every run', () => {
 
 const skipReason = fileGateSkipReason();
 describe('a member behind the gate', () => {
-  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+  if (skipReason !== undefined) {
+    it.todo(`skipped: ${skipReason}`);
+    return;
+  }
   let root: string;
   let data: string;
   let gate: FileGate;

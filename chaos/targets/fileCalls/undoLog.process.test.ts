@@ -14,7 +14,10 @@ const INITIAL = 'a=aa b=b';
 
 const skipReason = fileGateSkipReason();
 describe('the undo log', () => {
-  if (skipReason !== undefined) return void it.todo(`skipped: ${skipReason}`);
+  if (skipReason !== undefined) {
+    it.todo(`skipped: ${skipReason}`);
+    return;
+  }
   let root: string;
   let data: string;
   let log: UndoLog;

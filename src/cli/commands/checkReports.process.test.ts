@@ -31,7 +31,9 @@ function reportOf(files: Files): string {
 
 async function check(path: string): Promise<string> {
   let out = '';
-  const collect = (text: string): void => void (out += text);
+  const collect = (text: string): void => {
+    out += text;
+  };
   const code = await runCheck([path], {}, { out: collect, err: collect, now: () => 0 });
   return `${code}: ${out.replace(/^read as: .*\n/, '')}`;
 }

@@ -53,7 +53,8 @@ async function saveSnapshot(file: string, hasUsers = false): Promise<void> {
 
 function skipReason(): string | undefined {
   try {
-    return void unshareCommand();
+    unshareCommand();
+    return undefined;
   } catch (error) {
     return (error as Error).message;
   }
@@ -66,7 +67,9 @@ describeWithEtcd('an upgrade rehearsal on a data directory', () => {
     return;
   }
   let directory: string;
-  beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'crucible-rehearse-test-'))));
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'crucible-rehearse-test-'));
+  });
   afterEach(() => rmSync(directory, { recursive: true }));
 
   it('leaves the real cluster and its files untouched', async () => {

@@ -92,7 +92,9 @@ export class WatchHub {
     hold: (events) => this.queued.hold(events),
     release: (events) => this.queued.release(events),
     nextTurn: () => ++this.takeCount,
-    sending: (bytes) => void (this.inflightBytes += bytes),
+    sending: (bytes) => {
+      this.inflightBytes += bytes;
+    },
     onCapacity: (stream) => {
       if (stream.behind > 0) this.onPumpDue();
     },

@@ -141,7 +141,9 @@ describe('large range reads', () => {
     const disconnected = new Set<number>();
     const outcomes: (RangeOutcome | Error)[] = [];
     for (let i = 0; i < 6; i++) {
-      const done = (outcome: RangeOutcome | Error): void => void (outcomes[i] = outcome);
+      const done = (outcome: RangeOutcome | Error): void => {
+        outcomes[i] = outcome;
+      };
       reads.read(largeRange, done, { isWanted: () => !disconnected.has(i) });
     }
     // Cancel one active and one queued read. The other queued read starts again when dequeued.

@@ -88,9 +88,13 @@ class ServerUnderTest {
     }
     // Skip the step if its key has a waiting call: etcd versions differ if that key is deleted.
     if (waiting !== undefined) return undefined;
-    if (call === 'lock') return void this.waiting.set(key, this.clients.lock(name, lease));
+    if (call === 'lock') {
+      this.waiting.set(key, this.clients.lock(name, lease));
+      return undefined;
+    }
     if (call === 'campaign') {
-      return void this.waiting.set(key, this.clients.campaign(name, lease, value));
+      this.waiting.set(key, this.clients.campaign(name, lease, value));
+      return undefined;
     }
     const bytes = Buffer.from(key);
     if (call === 'unlock')

@@ -15,7 +15,9 @@ test('a snapshot is streamed one chunk at a time, at the pace of the client', as
     Promise.resolve({
       next: () =>
         read === chunkCount ? undefined : { blob: Buffer.alloc(1), remaining: chunkCount - ++read },
-      close: () => void (isClosed = true),
+      close: () => {
+        isClosed = true;
+      },
     });
   Object.assign(backend, { snapshotFile });
   const handlers = maintenanceHandlers({

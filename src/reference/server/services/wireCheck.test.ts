@@ -22,7 +22,7 @@ describe('requests that are checked for valid protobuf before decoding', () => {
     fc.assert(
       fc.property(request, (make) => {
         const { call, request } = make(100n);
-        if (call !== 'txn') return;
+        fc.pre(call === 'txn');
         const bytes = Buffer.from(TxnRequest.encode(request).finish());
         expect(readTxn(bytes)).toEqual(TxnRequest.decode(bytes));
       }),

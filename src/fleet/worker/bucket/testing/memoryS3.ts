@@ -78,10 +78,16 @@ export class MemoryS3 {
       response.writeHead(status).end(`<Error><Code>${code}</Code>${echo}</Error>`);
     };
     if (this.isHanging) return;
-    if (this.isUnavailable) return void request.socket.destroy();
+    if (this.isUnavailable) {
+      request.socket.destroy();
+      return;
+    }
     if (!isSigned(request, body)) return reject(403, 'SignatureDoesNotMatch');
     if (!name.startsWith('results/')) return reject(404, 'NoSuchBucket');
-    if (searchParams.has('list-type')) return void response.end(this.list(searchParams));
+    if (searchParams.has('list-type')) {
+      response.end(this.list(searchParams));
+      return;
+    }
     if (request.method === 'PUT') {
       if (this.rejected?.test(name) === true) return reject(400, 'EntityTooLarge');
       const key = /Credential=(\w+)/.exec(request.headers.authorization!)![1]!;
