@@ -47,19 +47,16 @@ describe('code examples print the documented output', () => {
     for (const excerpt of excerpts) expect(readPage('docs/example/setup.js')).toContain(excerpt);
   });
 
-  test('the excerpts in the page on stores match the recipes, whose set-up is short', () => {
+  test('the set-up of each recipe is short', () => {
     const stores = ['nats', 'redis', 'zookeeper'];
     const setups = stores.map((store) => readPage(`docs/recipes/${store}.js`));
-    const tests = stores.map((store) => readPage(`docs/recipes/${store}.test.js`));
-    for (const excerpt of codeBlocks(readPage('docs/write-tests/stores.md'), 'js'))
-      expect([...setups, ...tests].join('')).toContain(excerpt);
     for (const setup of setups) expect(setup.trimEnd().split('\n').length).toBeLessThanOrEqual(40);
   });
 
   test('only the pages whose examples are tested contain programs', () => {
     const hasProgram = (path: string): boolean => /^```[jt]s$/m.test(readPage(path));
     expect(manualPages.filter(hasProgram).sort()).toEqual(
-      ['chaos', 'crashes', 'histories', 'models', 'property', 'stores'].map(
+      ['chaos', 'crashes', 'histories', 'models', 'property'].map(
         (name) => `docs/write-tests/${name}.md`,
       ),
     );
@@ -82,7 +79,7 @@ describe('configuration examples are valid', () => {
   });
 
   test('known.yaml can be read', () => {
-    const [example] = codeBlocks(readPage('docs/test-a-store/ci.md'), 'yaml');
+    const [example] = codeBlocks(readPage('docs/ci/what-changed.md'), 'yaml');
     expect(parseKnownFailures(example!)).toHaveLength(2);
   });
 });

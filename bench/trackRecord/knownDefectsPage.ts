@@ -173,7 +173,7 @@ export function knownDefectsPage(record: Releases): string {
     'A default `crucible verify` run includes every short [situation](checks.md#situations) ' +
       '(fixed test), most of which were written for one of these defects. The defects that ' +
       'only a scenario finds need `crucible chaos`. The check `generated-cases` belongs to ' +
-      '[`explore`](../test-a-store/explore.md), in which nothing is written for a defect.',
+      '[`explore`](../ci/explore.md), in which nothing is written for a defect.',
     legend,
     '## etcd',
     `The status is current as of etcd ${listed(newestReleases)}.`,
@@ -203,9 +203,9 @@ export function knownDefectsPage(record: Releases): string {
     "### The bugs of etcd's robustness suite",
     "etcd's own robustness suite lists 17 bugs. This table gives the `crucible` command for " +
       'each, and its time on an unmodified binary and a busy machine. For `chaos` that is the ' +
-      'median time to the finding; the [benchmarks](../benchmarks.md#finding-bugs) give the ' +
-      'details. A command with `--situation` or `--only requests` runs a test that was written ' +
-      'for its bug. `crashes` and `messages` are searches, but were tuned on these bugs.',
+      'median time to the finding, over two to ten seeds. A `verify` command runs a test that ' +
+      'was written for its bug. `crashes` and `messages` are searches, but were ' +
+      '[tuned on these bugs](../benchmarks.md#crash-points-and-message-faults).',
     robustnessTable(etcd),
     '## kine',
     'kine implements the part of the etcd API that Kubernetes uses, on top of a database such as ' +

@@ -4,7 +4,7 @@ import { MIB } from '../../../src/basics/sizes';
 import { isRequest, type Plan, type RequestStep } from './plan';
 import { encode } from './shapes';
 
-/** docs/reference/formats.md lists these limits. */
+/** docs/reference/plans.md lists these limits. */
 export const planLimits = {
   'levels of nesting': 200,
   steps: 20_000,

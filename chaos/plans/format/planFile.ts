@@ -1,6 +1,6 @@
 /**
  * Stores a plan as JSON. In the message of a raw call, `{ "$bytes": "..." }` holds bytes as Latin-1
- * and `{ "$int": "..." }` a 64-bit number. docs/reference/formats.md describes the format.
+ * and `{ "$int": "..." }` a 64-bit number. docs/reference/plans.md describes the format.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

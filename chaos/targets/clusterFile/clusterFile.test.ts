@@ -92,7 +92,7 @@ describe('a cluster file', () => {
       companions: [{ ...db, name: 'db' }],
     });
 
-    const [table] = /\| `command` \|.*?\n\n/s.exec(readPage('docs/reference/formats.md'))!;
+    const [table] = /\| `command` \|.*?\n\n/s.exec(readPage('docs/reference/cluster-files.md'))!;
     const documented = table
       .match(/^\|[^|]+/gm)!
       .join()

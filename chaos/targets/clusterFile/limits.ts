@@ -3,7 +3,7 @@ import { sum } from '../../../src/basics/lists';
 import { type ClusterDocument, type RunningDocument } from './document';
 import { ClusterFileError } from './fieldReader';
 
-/** docs/reference/formats.md lists these limits. */
+/** docs/reference/cluster-files.md lists these limits. */
 export const clusterLimits = {
   'levels of nesting': 20,
   values: 5_000,

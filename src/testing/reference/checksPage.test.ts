@@ -1,7 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { situations } from '../../../chaos';
 import { containerAbilities } from '../../../chaos/targets/abilities';
 import { expectGeneratedPage } from '../generatedPage';
 import { checksPage } from './checksPage';
@@ -15,14 +14,13 @@ it('docs/reference/checks.md is current', () => {
   expectGeneratedPage('docs/reference/checks.md', text);
 });
 
-it('the checks page names every situation and every rule that the sources define', () => {
+it('the checks page names every rule that the sources define', () => {
   const folder = join(ROOT, 'models', 'rules');
   const ruleIds = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((file) => /(?<!\.test)\.ts$/.test(file))
     .flatMap((file) => readFileSync(join(folder, file), 'utf8').match(/(?<= id: ')[\w-]+/g) ?? []);
-  const ids = [...ruleIds, ...situations.map(({ name }) => name)];
   // Reports show the rule `agreement` as the member check `agree`.
-  expect(missingFrom(text, ids)).toEqual(['agreement']);
+  expect(missingFrom(text, ruleIds)).toEqual(['agreement']);
 });
 
 it('the checks page lists every capability that containers lack', () => {

@@ -15,11 +15,6 @@ import {
   type Scenario,
 } from '../../../chaos';
 import { allowed, exemptionSources, reportedElsewhere } from '../../../chaos/plans/run/exemptions';
-import {
-  innerFields,
-  responseFields,
-  type FieldCheck,
-} from '../../../chaos/plans/run/responseFields';
 import { catalogue } from '../../../models/rules/catalogue';
 import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { ruleInputOf } from '../../../models/rules/subject';
@@ -134,45 +129,26 @@ function ruleBlocks(): readonly string[] {
     '`crucible verify` also sends random and malformed requests, separately from the workloads.',
     checkTable(requestChecks()),
     ...exemptionBlocks(),
-    ...fieldBlocks(),
   ];
 }
 
 function exemptionBlocks(): readonly string[] {
-  const rows = Object.entries(exemptionSources).flatMap(([name, url]) =>
-    allowed[name as keyof typeof allowed].map((text) => [text, `[${name}](${url})`]),
+  const pages = Object.entries(exemptionSources).map(([name, url]) =>
+    table(
+      [`[${name}](${url})`],
+      allowed[name as keyof typeof allowed].map((text) => [text]),
+    ),
   );
   return [
     '### Accepted differences',
     "The checks follow etcd's documentation, also where etcd does not. They accept more than one " +
       'behaviour only where these pages allow that, or are silent.',
-    table(['Difference', 'Page'], rows),
+    ...pages,
     'Some tests pass over a difference that another one reports.',
     table(
       ['Difference', 'Reported by'],
       Object.entries(reportedElsewhere).map(([text, check]) => [text, code(check)]),
     ),
-  ];
-}
-
-function fieldBlocks(): readonly string[] {
-  const describe = (check: FieldCheck): string => {
-    if ('by' in check) return `Checked by ${check.by}`;
-    return 'must' in check ? `Must be ${check.must}` : `**Not checked**: ${check.unchecked}`;
-  };
-  const rows = Object.entries({ ...responseFields, ...innerFields }).flatMap(([name, checks]) => {
-    const fields = Object.entries(checks as Record<string, FieldCheck>);
-    return [...groupBy(fields, ([, check]) => describe(check))].map(([text, same]) => [
-      code(capitalized(name)),
-      same.map(([field]) => code(field)).join(', '),
-      text,
-    ]);
-  });
-  return [
-    '### Fields of responses',
-    '`explore` checks every field of every response as follows. With `--profile kubernetes` ' +
-      'and on a live cluster, only the model applies.',
-    table(['Response or message', 'Fields', 'Check'], rows),
   ];
 }
 
@@ -190,16 +166,11 @@ function modelBlocks(): readonly string[] {
   ];
 }
 
-function situationBlocks(): readonly string[] {
-  const names = situations.map(({ name }) => name).sort((a, b) => a.localeCompare(b, 'en'));
-  return [
-    '## Situations',
-    'A situation is a fixed test on its own cluster. A default `crucible verify` runs all ' +
-      'that take less than two minutes. `crucible verify --list` says what each one checks, and ' +
-      '`--only` selects them by name:',
-    `${codeList(names)}.`,
-  ];
-}
+const situationBlocks = [
+  '## Situations',
+  '`crucible verify --list` names each [situation](../ci/scenarios.md#situations), and says what ' +
+    'it checks. A default run has all that take less than two minutes.',
+];
 
 function scenarioBlocks(): readonly string[] {
   const isTimed = ({ tests }: Scenario): boolean => tests.some((test) => hasTag(test, 'timed'));
@@ -208,7 +179,7 @@ function scenarioBlocks(): readonly string[] {
   const fixed = scenarios.filter((one) => !isTimed(one)).map(withMinutes);
   return [
     '## Scenarios',
-    '`crucible chaos --list` says what each [scenario](../test-a-store/chaos.md) checks. ' +
+    '`crucible chaos --list` says what each [scenario](../ci/scenarios.md) checks. ' +
       `The timed ones are ${codeList(scenarios.filter(isTimed).map(({ name }) => name))}.`,
     `The others do a fixed amount of work, in about this many minutes: ${fixed.join(', ')}.`,
   ];
@@ -269,7 +240,7 @@ export function checksPage(): string {
     ...workloadBlocks(),
     ...ruleBlocks(),
     ...modelBlocks(),
-    ...situationBlocks(),
+    ...situationBlocks,
     ...scenarioBlocks(),
     ...faultBlocks(),
   ]);
