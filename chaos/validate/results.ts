@@ -3,6 +3,7 @@ import { defineCheck, findingOf } from '../../models';
 import { failed, inconclusive, passed, withSteps, type CheckResult } from '../../reports';
 import { isFailedRow } from '../../reports/apiRows';
 import { groupBy } from '../../src/basics/lists';
+import { capitalized } from '../../src/basics/words';
 import { kinds } from '../plans/format/kinds';
 import { numbered } from '../plans/search/results';
 import type { ProfileName } from '../profile';
@@ -19,6 +20,11 @@ export const behavioursCheck = defineCheck({
   title: 'Each documented behaviour of the API works, or is rejected',
   evidence: { behaviours: 1 },
 });
+
+const rowFacts: Partial<Record<Outcome['result'], string>> = {
+  wrong: 'does not work as documented',
+  unsupported: 'is rejected as unsupported',
+};
 
 export function signatureOfRow({ area, what }: Row): string {
   return `${API}:${`${area} ${what}`.replaceAll(/\W+/g, '-')}`;
@@ -38,7 +44,7 @@ export function failureOfRow(
   const finding = findingOf(kind, {
     signature: signatureOfRow(row),
     row: title,
-    title: `${kind.failureTitle} (${area}: ${title})`,
+    title: `${capitalized(area)}: "${title}" ${rowFacts[result] ?? 'gets no response'}`,
     observed: `${how}; source: ${source}`,
     trigger: 'client',
     ...(profile === 'kubernetes' && { isSentByKubernetes: true }),

@@ -58,7 +58,9 @@ function describe(message: unknown, omitted: readonly string[] = []): string {
 }
 
 export function wrongField(name: string, actual: string, expected: string): Failure {
-  const kind = { ...kinds.wrongField, failureTitle: `${kinds.wrongField.failureTitle} (${name})` };
+  const [service, field] = name.split('.');
+  const failureTitle = `A response of ${service} has the wrong ${field}`;
+  const kind = { ...kinds.wrongField, failureTitle };
   return { kind, symptom: `field:${name}`, actual, expected };
 }
 

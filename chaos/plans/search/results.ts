@@ -24,7 +24,7 @@ import { hasFault, type Step } from '../format/plan';
 import { planText, type Shown } from '../format/planFile';
 import { needsRoot } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
-import { isSelfExplaining, phraseOf } from '../format/symptoms';
+import { phraseOf } from '../format/symptoms';
 import {
   causesOfServing,
   describePlanned,
@@ -32,7 +32,7 @@ import {
   traitsOfCluster,
   traitsOfSteps,
 } from '../format/traits';
-import { nameOfRequest } from '../run/responses';
+import { titleOf } from '../run/titles';
 import { marksOf } from '../triage/conditions';
 import { signsOf, type Counterexample, type Defect } from '../triage/defects';
 import { runControls, withControls, type ControlOptions } from './controls';
@@ -76,10 +76,8 @@ function stepsOf({ lines, failure }: Counterexample): readonly TraceLine[] {
 }
 
 function unfinishedNote({ plan, knownBy }: Defect): readonly string[] {
-  if (knownBy === 'build') return ['To shrink this plan, run it with --plan and no --baseline.'];
-  return plan.isUnfinished
-    ? ['Its shrinking was cut short. To continue that, run it with --plan.']
-    : [];
+  if (knownBy === 'build') return ['To shrink this plan, replay it without --baseline.'];
+  return plan.isUnfinished ? ['Its shrinking was cut short. A replay continues that.'] : [];
 }
 
 function describeReplays({ replays: { runs, failures }, knownBy }: Defect): string {
@@ -177,7 +175,7 @@ export function reportedFinding(finding: Finding, defect: Defect, search: Search
 
 export function findingOfDefect(defect: Defect): Finding {
   const { failure, replays, knownBy } = defect;
-  const { kind, symptom, sent, crash, proven } = failure;
+  const { kind, symptom, crash, proven } = failure;
   if (proven !== undefined) {
     const { finding } = proven;
     const repeats = replays.runs > 0 && { replays: replays.runs, reproduced: replays.failures };
@@ -191,9 +189,6 @@ export function findingOfDefect(defect: Defect): Finding {
   if (crash !== undefined)
     return crashFinding(crash, 'explore', isUnshrunk ? untriggered : details);
   const needs = replays.failures === 0 ? [] : needsOf(defect);
-  const subject = failure.dependsOnRequest === true && sent ? [nameOfRequest(sent)] : [];
-  const form = sent && isSelfExplaining(symptom) ? [phraseOf(symptom)] : [];
-  const words = [...form, ...subject, ...needs];
   const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
   return findingOf(kind, {
     ...(isUnproven ? untriggered : details),
@@ -201,7 +196,7 @@ export function findingOfDefect(defect: Defect): Finding {
       .filter(Boolean)
       .join(':')
       .replaceAll(/:? /g, '-'),
-    title: words.length === 0 ? kind.failureTitle : `${kind.failureTitle} (${words.join(', ')})`,
+    title: titleOf(failure, defect.plan.isUnfinished ? [] : needs),
   });
 }
 
@@ -230,7 +225,7 @@ export function pendingResult(
   const [pending] = search.triage.register.pending;
   if (pending === undefined) return undefined;
   const { reason, failure } = pending;
-  const counterexample = { title: failure.kind.failureTitle, ...withSteps(stepsOf(pending)) };
+  const counterexample = { title: titleOf(failure), ...withSteps(stepsOf(pending)) };
   return { ...inconclusive(check, evidence, reason), ...(!failure.crash && { counterexample }) };
 }
 

@@ -202,7 +202,7 @@ describe('a failure whose retries do not finish', () => {
     const [result] = resultsOf(search, scope, 0);
     expect(result).toMatchObject({ verdict: 'unknown' });
     expect(result!.reason).toMatch(/^a failure could not be confirmed.*: x; expected: y/);
-    const [, planFile] = result!.reason!.split('--plan ');
+    const [, planFile] = result!.reason!.split('Its plan is ');
     expect(readPlan(planFile!)).toEqual({ ...plan, isUnfinished: true });
     expect(search.doubts.map(({ reason }) => reason).join()).not.toContain('did not recur');
   });

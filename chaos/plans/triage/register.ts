@@ -2,11 +2,10 @@
 import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../../models';
-import { crashFinding } from '../../checks/crash';
 import type { Plan } from '../format/plan';
 import { planText, writePlan } from '../format/planFile';
 import type { Failure } from '../run/failure';
-import { nameOfRequest } from '../run/responses';
+import { titleOf } from '../run/titles';
 import { conditionsOf, meetsAll } from './conditions';
 import { signsOf, type Counterexample, type Defect } from './defects';
 import type { Result } from './investigation';
@@ -145,7 +144,7 @@ export class Register {
     const { failure } = found;
     const reason =
       `a failure ${why}: ${failure.actual}; expected: ${failure.expected}. ` +
-      `Run it again with --plan ${savedPlan(found, source)}`;
+      `Its plan is ${savedPlan(found, source)}`;
     this.pending.push({ ...found, reason });
     return reason;
   }
@@ -259,11 +258,6 @@ function savedPlan({ plan }: Counterexample, { given, place }: Source): string {
   if (given !== undefined && planText(given.plan) === planText(plan)) return given.file;
   writePlan(`${place}.json`, plan);
   return `${place}.json`;
-}
-
-export function titleOf({ crash, kind, sent }: Failure): string {
-  if (crash !== undefined) return crashFinding(crash, 'explore').title;
-  return sent === undefined ? kind.failureTitle : `${kind.failureTitle} (${nameOfRequest(sent)})`;
 }
 
 function isRegression({ builds }: Result): boolean {

@@ -20,6 +20,7 @@ import { featuresOf } from '../../plans/format/requestFeatures';
 import { isUsual, traitsOf, type Traits } from '../../plans/format/requestTraits';
 import { phraseOf, selfExplaining, type Symptom } from '../../plans/format/symptoms';
 import { describePlanned } from '../../plans/format/traits';
+import { titleOf } from '../../plans/run/titles';
 import { triggerOf } from '../../plans/search/results';
 import type { Counterexample, Defect } from '../../plans/triage/defects';
 
@@ -139,6 +140,20 @@ function detailsOf(defect: Defect, sent: Sequence): Omit<FindingDetails, 'observ
   };
 }
 
+function titleFor(
+  { failure }: Defect,
+  kind: FindingKind,
+  sent: Sequence,
+  needs: readonly string[],
+): string {
+  if (kind === findingKinds.compactionIgnored) return kind.failureTitle;
+  const { symptom } = failure;
+  const stated = [namesOfSymptoms[symptom], phraseOf(symptom)];
+  if (kind === kinds.rejected) stated.push(`rejected ${nameOf(sent.at(-1))}`);
+  const restart = kind === kinds.changedByRestart && kind !== failure.kind ? ['restart'] : [];
+  return titleOf(failure, [...restart, ...needs.filter((need) => !stated.includes(need))]);
+}
+
 export function requestsFinding(defect: Defect, controls: Controls = {}): Finding {
   const { crash, actual, expected } = defect.failure;
   const sent = sentIn(defect);
@@ -168,7 +183,7 @@ export function requestsFinding(defect: Defect, controls: Controls = {}): Findin
     ...details,
     signature: isNamed ? ofNeeds : `${ofNeeds}:${phrase.replaceAll(/\W+/g, '-')}`,
     ...(!isNamed && { formerSignature: ofNeeds }),
-    title: needs.length === 0 ? kind.failureTitle : `${kind.failureTitle} (${needs.join(', ')})`,
+    title: titleFor(defect, kind, sent, needs),
     observed: `${details.step ? `${details.step.text}: ` : ''}${actual}; expected: ${expected}`,
   });
 }
