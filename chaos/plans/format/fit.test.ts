@@ -25,6 +25,11 @@ it.each([
   expect(() => fit(step)).toThrow('is not safe on a live cluster');
 });
 
+it('a stored plan with more keys than the limit opens, and says why it is not run', () => {
+  const { plan } = parsePlan(planText({ cluster: { members: 3, keys: 2e6 }, steps: [] }));
+  expect(fittedOrReason(plan, live)).toContain('2000000 initial keys; the limit is 1000000');
+});
+
 it("a live cluster gets a put with one of the run's own leases", () => {
   expect(fit(op.put('a', '1', { lease: '1' })).steps).toHaveLength(1);
 });

@@ -5,6 +5,7 @@ import { Unsupported } from '../../stage';
 import { harmless, suits, type Scope } from '../draw/drawPlan';
 import { featureNames, features as allFeatures, type FeatureName } from '../draw/features';
 import { respelled, settable } from './flags';
+import { excessIn } from './limits';
 import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from './plan';
 import { featuresOfCluster, featuresOfStep, leasesIn } from './traits';
 
@@ -24,6 +25,8 @@ function isGuardedWrite(step: Step): boolean {
 export function fitted(plan: Plan, scope: Scope): Plan {
   const { features, isLive, isKubernetes, flags: offered } = scope;
   const { cluster, steps } = plan;
+  const excess = excessIn({ 'initial keys': cluster.keys ?? 0 });
+  if (excess !== undefined) throw new Unsupported(excess);
   const sizes = [...features.keys()];
   if (sizes.length === 1 && !features.has(cluster.members))
     throw new Unsupported(

@@ -19,8 +19,8 @@ export const planLimits = {
 
 export type Amounts = Readonly<Partial<Record<keyof typeof planLimits, number>>>;
 
-/** @throws Error with the first amount that is too large, and its limit. */
-export function assertWithinLimits(amounts: Amounts, subject = 'the plan has'): void {
+/** Describes the first amount that is too large, with its limit. */
+export function excessIn(amounts: Amounts, subject = 'the plan has'): string | undefined {
   const scale = Math.max(1, Number(process.env['CRUCIBLE_PLAN_SCALE']) || 1);
   for (const [name, usualLimit] of Object.entries(planLimits)) {
     // Deeper nesting would overflow the stack.
@@ -29,8 +29,14 @@ export function assertWithinLimits(amounts: Amounts, subject = 'the plan has'): 
     const amount = amounts[name as keyof Amounts] ?? 0;
     if (amount <= limit) continue;
     const advice = isFixed ? '' : ' (CRUCIBLE_PLAN_SCALE multiplies it)';
-    throw new Error(`${subject} ${amount} ${name}; the limit is ${limit}${advice}`);
+    return `${subject} ${amount} ${name}; the limit is ${limit}${advice}`;
   }
+  return undefined;
+}
+
+export function assertWithinLimits(amounts: Amounts, subject?: string): void {
+  const excess = excessIn(amounts, subject);
+  if (excess !== undefined) throw new Error(excess);
 }
 
 export function added(one: Amounts, other: Amounts): Amounts {

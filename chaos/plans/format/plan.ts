@@ -39,7 +39,7 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** The wrong responses that the model passes over, since they are defects of their own. */
   readonly ignores?: readonly Symptom[];
-  /** Set if a time limit or a stop ended the shrinking of this plan. `--plan` continues it. */
+  /** Set if a time limit or a stop ended the shrinking of this plan. A replay continues it. */
   readonly isUnfinished?: boolean;
 }
 

@@ -119,7 +119,8 @@ export function parsePlan(content: string): ParsedPlan {
   assertWithinLimits(size, 'the plan expands to');
   const fields = { ...written, steps: expanded(written['steps'], blocks) };
   const { cluster, steps, shows, ignores, isUnfinished } = planShape(fields, '');
-  const work = workOf({ cluster, steps });
+  // Earlier releases stored plans with any number of keys. Those open, and `fitted` limits them.
+  const work = { ...workOf({ cluster, steps }), 'initial keys': 0 };
   assertWithinLimits(work);
   steps.forEach(assertEncodable);
   assertOneOracle({ cluster, steps });
