@@ -11,6 +11,7 @@ import { isUnsupported, type RequestOutcome } from '../../../src/client';
 import { FileCallTrap } from '../../faults/fileCallTrap';
 import type { FileCall } from '../../intercepted';
 import { Undecided, Unsupported, withoutProof, type TestVerdict, type Stage } from '../../stage';
+import { compactedIndex } from '../../stage/gauges/logWindow';
 import { withSnapshotProof } from '../../stage/gauges/snapshotLog';
 import { shortLog, type TargetOptions } from '../../targets/makeTarget';
 import { pauseResponsively } from '../../wait';
@@ -52,7 +53,7 @@ interface Disruption extends Action {
     stage: Stage,
     target: number,
     isOver: () => Promise<boolean>,
-  ): Promise<RequestOutcome<unknown> | void>;
+  ): Promise<RequestOutcome<unknown> | void | 'unproven'>;
 }
 
 const TIMEOUT_MS = 60_000;
@@ -167,9 +168,12 @@ const disruptions = {
     clusterOptions: shortLog,
     run: async (stage, target, isOver) => {
       const members = [stage.names[(target + 1) % stage.names.length]!];
+      const logStart = () => compactedIndex(stage.cluster, members[0]!);
+      const before = await logStart();
       // This many entries make the members snapshot and truncate their logs several times.
       do await stage.write({ count: 200, valueBytes: 4, members });
       while (!(await isOver()));
+      return ((await logStart()) ?? 0) > (before ?? Infinity) ? undefined : 'unproven';
     },
   },
 } as const satisfies Record<string, Disruption>;
@@ -213,6 +217,8 @@ interface Pair {
   readonly work: LongOperation;
   readonly fault: Disruption;
   readonly target: number;
+  /** Set if the target has not shown that the disruption took effect. */
+  isUnproven?: boolean;
 }
 
 /** Writes large keys twice, so that the operation takes a while, and has old revisions to drop. */
@@ -257,7 +263,7 @@ async function overlap(pair: Pair, phase: number): Promise<number | undefined> {
       },
     });
   const working = work.run(stage, target, begin).finally(() => (hasEnded = true));
-  const disrupt = async (): Promise<RequestOutcome<unknown> | void | 'missed'> => {
+  const disrupt = async (): Promise<RequestOutcome<unknown> | void | 'unproven' | 'missed'> => {
     const { calls, keysMin = KEYS_MIN_DEFAULT } = work;
     const ended = () =>
       working.then(() => work.isInPlace && pauseResponsively(LINGER_MS, stage.signal));
@@ -277,7 +283,8 @@ async function overlap(pair: Pair, phase: number): Promise<number | undefined> {
   ]);
   assertAccepted(workOutcome);
   if (faultOutcome === 'missed') return phases?.count ?? 0;
-  assertAccepted(faultOutcome);
+  if (faultOutcome === 'unproven') pair.isUnproven = true;
+  else assertAccepted(faultOutcome);
   return undefined;
 }
 
@@ -294,8 +301,9 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
     count && (fault.isRepeated ? 1 : 1 + random.integer(count));
   let phase = cluster.capabilities.has('fileCalls') ? phaseAmong(work.calls?.phases) : 0;
   // A store may have fewer phases, or none that can be seen. Each miss leads to an earlier one.
+  const pair: Pair = { stage, work, fault, target };
   for (;;) {
-    const count = await overlap({ stage, work, fault, target }, phase);
+    const count = await overlap(pair, phase);
     if (count === undefined) break;
     if (phase === 0) throw new Undecided('the operation ended before the disruption');
     phase = phaseAmong(Math.min(count, phase - 1));
@@ -310,7 +318,7 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
       'the disruption hit the operation, whose file calls cannot be seen',
     );
   const served = stage.recorder.history().operations.filter(({ outcome }) => outcome === 'ok');
-  if (fault.request && !served.some(({ f }) => f === fault.request))
+  if (pair.isUnproven || (fault.request && !served.some(({ f }) => f === fault.request)))
     return withoutProof(verdict, fault.description);
   // A member that is killed during an install may finish it at its start, and not log that.
   const logsInstall = work === operations.snapshot && fault !== disruptions.kill;
