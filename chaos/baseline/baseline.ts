@@ -2,6 +2,7 @@
  * Searches the target, and asks the baseline only about what has failed. The baseline gets a search
  * of its own in the time that is left, which finds the defects that the target has fixed.
  */
+import { setMaxListeners } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -118,6 +119,8 @@ class Comparison {
     private readonly endMs: number,
   ) {
     this.signal = AbortSignal.any([options.signal, this.stopping.signal]);
+    // Every waiting request adds listeners to this signal.
+    setMaxListeners(0, this.signal);
     this.trials = new Trials({
       builds,
       rerun: (side, only) => this.rerun(side, only),

@@ -5,13 +5,7 @@ import { skipped, type CheckResult, type RunReport } from '../../reports';
 import type { Job, Slot } from '../schedule/job';
 import type { Scheduler } from '../schedule/scheduler';
 import { runTest, stoppedResult } from '../stage';
-import {
-  CASES_DEFAULT,
-  EXPLORE,
-  exploreTest,
-  finishSecondsOf,
-  SHORT_CASES,
-} from '../searches/explore/explore';
+import { EXPLORE, exploreTest, finishSecondsOf, SHORT_CASES } from '../searches/explore/explore';
 import { casesCheck } from '../plans/search/results';
 import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import type { ApiJob } from './apiJob';
@@ -55,12 +49,12 @@ export class ExploreJob {
 
   private async run({ signal, report, secondsLeft, turn }: Slot): Promise<void> {
     const { amounts, progress, seed, profile = 'etcd', memberCount, onTarget } = this.options;
-    const { deadlineSeconds = 0, earlier } = this.options;
+    const { deadlineSeconds = 0, earlier, hasCaseCount } = this.options;
     const target = withoutUsers(this.options.target);
     // A comparison searches until its deadline, and must then have decided its last failures.
-    const isTimed = deadlineSeconds > 0 && earlier?.otherBuild && amounts.cases === CASES_DEFAULT;
+    const isTimed = deadlineSeconds > 0 && earlier?.otherBuild && !hasCaseCount;
     const test = exploreTest({
-      cases: isTimed ? SHORT_CASES : amounts.cases,
+      cases: isTimed ? Math.min(SHORT_CASES, amounts.cases) : amounts.cases,
       flaws: flawsIn(this.api.outcomes),
       hasTime: () =>
         (isTimed ? this.scheduler.secondsLeft : secondsLeft()) > finishSecondsOf(deadlineSeconds),

@@ -8,7 +8,7 @@ import { agreementCheck, responsesCheck } from '../searches/requests/checks';
 import { checkRequests } from '../searches/requests/requests';
 import { inconclusiveResults, skippedResults } from '../searches/requests/results';
 import { withoutUsers } from '../targets/makeTarget';
-import { isNothing } from './amounts';
+import { isNothing, type Amount } from './amounts';
 import type { ApiJob } from './apiJob';
 import { flawsIn, sequencesIn } from './leads';
 import type { PartOptions } from './options';
@@ -17,6 +17,14 @@ import type { PartOptions } from './options';
 const SEQUENCE_SECONDS = 0.5;
 /** Restarts and shrinking roughly double a time that the user gave. */
 const TIME_FACTOR = 2;
+/** The share of a comparison's deadline for the random requests. One workload waits for them. */
+const DEADLINE_SHARE = 0.2;
+
+/** In a comparison, each failure costs runs on both builds, so a count may never be reached. */
+function amountOf({ amounts: { requests }, deadlineSeconds, earlier }: PartOptions): Amount {
+  const isTimed = deadlineSeconds !== undefined && earlier?.otherBuild && 'count' in requests;
+  return isTimed ? { seconds: DEADLINE_SHARE * deadlineSeconds } : requests;
+}
 
 export class RequestsJob {
   /** The job; undefined if there is nothing to run. */
@@ -29,8 +37,8 @@ export class RequestsJob {
     private readonly api: ApiJob,
     after?: Job,
   ) {
-    const { amounts, profile = 'etcd' } = options;
-    const amount = amounts.requests;
+    const { profile = 'etcd' } = options;
+    const amount = amountOf(options);
     if (!profiles[profile].usesFullApi) this.finished = skippedResults(NOT_SENT_BY_KUBERNETES);
     else if (isNothing(amount)) this.finished = skippedResults('this part was not requested');
     else {
@@ -67,7 +75,7 @@ export class RequestsJob {
       this.finished = await checkRequests({
         ...options,
         target: withoutUsers(options.target),
-        amount: options.amounts.requests,
+        amount: amountOf(options),
         leads: sequencesIn(this.api.outcomes),
         flaws: flawsIn(this.api.outcomes),
         turn,

@@ -1,4 +1,5 @@
 /** Prepares a search: finds out what its plans may use, and where they run. */
+import { setMaxListeners } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stopReasonOf, type Stage, type TestContext } from '../../stage';
@@ -70,6 +71,8 @@ export async function openGround(
   if (live === undefined) await stage.close();
   // A search also stops when it has used up its allowance on a live cluster.
   const signal = AbortSignal.any([ofRun, live?.part?.spent ?? ofRun]);
+  // Every waiting request adds listeners to this signal.
+  setMaxListeners(0, signal);
   const ground = new Ground({ ...context, ...store, ...scope, live, search, directory, signal });
   const stopReason = (): string | undefined =>
     ofRun.aborted ? stopReasonOf(ofRun) : (signal.reason as Error | undefined)?.message;
