@@ -5,7 +5,7 @@ import { inconclusive, skipped, requireEvidence, type CheckResult } from '../../
 import { sum } from '../../src/basics/lists';
 import type { ChaosResult } from '../options';
 import type { Job, Slot } from '../schedule/job';
-import { Scheduler } from '../schedule/scheduler';
+import { Scheduler, type SchedulerOptions } from '../schedule/scheduler';
 import {
   hasTag,
   notRunResult,
@@ -29,6 +29,7 @@ export interface RunScenariosOptions extends RunTestOptions {
   readonly deadlineSeconds?: number | undefined;
   /** Whether they are the steps of `verify --quick`, which all start at once. Default false. */
   readonly isQuick?: boolean;
+  readonly onStatus?: SchedulerOptions['onProgress'];
   readonly onScenario?: (scenario: Scenario, results: readonly ChaosResult[]) => void;
 }
 
@@ -59,12 +60,17 @@ export async function runScenarioList(
 ): Promise<readonly ChaosResult[]> {
   const { scenarios, deadlineSeconds = Infinity } = options;
   const parts = deadlineSeconds < Infinity ? orderOf(scenarios, deadlineSeconds) : undefined;
-  const scheduler = new Scheduler({ ...options, parts, isSerial: true });
+  const scheduler = new Scheduler({
+    ...options,
+    parts,
+    isSerial: true,
+    onProgress: options.onStatus,
+  });
   const fixed = scenarios.filter((scenario) => !isTimed(scenario));
   const fixedSeconds = sum(fixed.flatMap(({ tests }) => tests.map(({ seconds }) => seconds)));
   const share = fixed.length === scenarios.length ? 1 : FIXED_SHARE_MAX;
   const mustShorten = options.isShort !== true && fixedSeconds > share * deadlineSeconds;
-  const note = 'To meet --minutes, the scenarios with a fixed amount of data ran as with --short.';
+  const note = 'To meet --minutes, the scenarios with a fixed amount of data ran as with --quick.';
   const results = queueScenarios(scheduler, { ...options, ...(mustShorten && { isShort: true }) });
   await scheduler.run();
   return results().map((result, i) =>

@@ -127,7 +127,9 @@ export class SituationJobs {
     const supported = await filterSupported(notRun, options);
     const reasonOf = (test: Situation): string => {
       if (!supported.includes(test)) return 'the target lacks what they need';
-      return needsMinutes(test) && isForTime ? 'each takes minutes (--situation)' : reason;
+      return needsMinutes(test) && isForTime
+        ? 'each takes minutes, and runs if --only names it'
+        : reason;
     };
     return {
       results: [...results, leftOutResult(notRun, reasonOf, supported)],
@@ -315,7 +317,7 @@ export function leftOutNotes(leftOut: readonly Situation[]): readonly string[] {
     'A run without --minutes or --situation-seconds includes every short situation.';
   const longNotes = leftOut.filter(needsMinutes).map(({ name, seconds }) => {
     const minutes = Math.ceil(seconds / 60);
-    return `Did not run ${name}, which takes ${minutes} minutes. Use --situation ${name}.`;
+    return `Did not run ${name}, which takes ${minutes} minutes. Use --only ${name}.`;
   });
   return [...(short.length > 0 ? [shortNote] : []), ...longNotes];
 }

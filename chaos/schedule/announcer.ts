@@ -3,16 +3,16 @@ import type { CheckResult } from '../../reports';
 
 export type Announce = (test: string, results: readonly CheckResult[]) => void;
 
-/** Returns a function that prints the findings among a test's results, each signature once. */
+/** Returns a function that prints the findings among a test's results, each title once. */
 export function announcer(print: (line: string) => void): Announce {
-  const signatures = new Set<string>();
+  const titles = new Set<string>();
   return (test, results) => {
     for (const result of results) {
       if (result.verdict !== 'fail' || result.symptomOf !== undefined) continue;
-      const { signature, title, aliases } = result.finding;
+      const { title, aliases } = result.finding;
       // A defect with aliases was known before the run.
-      if (!signatures.has(signature) && aliases === undefined) print(`${test}: FOUND: ${title}`);
-      signatures.add(signature);
+      if (!titles.has(title) && aliases === undefined) print(`${test}: FOUND: ${title}`);
+      titles.add(title);
     }
   };
 }

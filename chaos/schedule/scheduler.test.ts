@@ -208,9 +208,8 @@ it('progress names what is running, even while a job reports nothing', async () 
     { name: 'silent', takes: 30 },
     { name: 'talking', run },
   ];
-  await spansOf(specs, { onProgress: (text) => lines.push(text) });
-  expect(lines).toContain('5 s, about 10 s left, 0 of 2 done; silent; talking: 3 faults');
-  expect(lines).toContain('25 s, about 20 s left, 0 of 2 done; silent; talking: 3 faults');
+  await spansOf(specs, { onProgress: (text, parts) => lines.push([text, ...parts].join('; ')) });
+  expect(lines).toContain('5 s, 0 of 2 tests done; silent; talking: 3 faults');
 });
 
 it('the time left follows the pace of a job that is ten times as slow as usual', async () => {
@@ -220,7 +219,26 @@ it('the time left follows the pace of a job that is ten times as slow as usual',
       await pause(30_000).then(() => report('slow', done / 20));
   };
   await spansOf([{ name: 'slow', seconds: 60, run }], { onProgress: (text) => lines.push(text) });
-  expect(lines).toContain('301 s, about 5 min left, 0 of 1 done; slow');
+  expect(lines).toContain('301 s, about 5 min left, 0 of 1 tests done');
+});
+
+it('no estimate is shown while its end keeps moving', async () => {
+  const lines: string[] = [];
+  await spansOf([{ name: 'late', seconds: 1, takes: 60 }], {
+    onProgress: (text) => lines.push(text),
+  });
+  expect(lines.filter((line) => line.includes('left'))).toEqual([]);
+});
+
+it('a part has one line, however many jobs it has, and its end is reported once', async () => {
+  const lines = new Set<string>();
+  const ends: string[] = [];
+  await spansOf(
+    [1, 2, 3].map((takes) => ({ name: `a${takes}`, part: 'a', takes })),
+    { onProgress: (_, parts) => lines.add(parts.join('|')), onPartEnd: (part) => ends.push(part) },
+  );
+  expect([...lines].at(-1)).toBe('a: 2 of 3 tests done; a3');
+  expect(ends).toEqual(['a']);
 });
 
 describe('a breadth-first run', () => {

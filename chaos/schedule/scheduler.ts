@@ -19,6 +19,7 @@ import { pause } from '../wait';
 import { Admission, SAMPLE_MS, type RunningCounts } from './admission';
 import { jobKinds, type Budget, type Job, type Slot, type Turn } from './job';
 import { elapsedSecondsOf, Pace, type RunningJob } from './pace';
+import { Status } from './status';
 
 export interface SchedulerOptions {
   /** The time from now until the run must have ended. Default: no deadline. */
@@ -28,8 +29,9 @@ export interface SchedulerOptions {
   /** Whether jobs run one at a time, as they must on a cluster that they share. Default false. */
   readonly isSerial?: boolean;
   readonly signal?: AbortSignal | undefined;
-  /** Called several times a second, with the time left and the running jobs. */
-  readonly onProgress?: ((text: string) => void) | undefined;
+  /** Called several times a second, with the time and a line for each part. */
+  readonly onProgress?: ((text: string, parts: readonly string[]) => void) | undefined;
+  readonly onPartEnd?: (part: string, elapsedSeconds: number) => void;
   readonly machine?: Machine;
 }
 
@@ -59,7 +61,7 @@ export class Scheduler {
   /** Ends a job that keeps other parts from their first slices. */
   private readonly yielding = new Map<Job, AbortController>();
   private shrinkEndMs: number | undefined;
-  private endedCount = 0;
+  private readonly status = new Status(this.running);
   /** Aborts when a job ends, so that the next one starts at once. */
   private jobEnd = new AbortController();
   private error: Error | undefined;
@@ -196,7 +198,7 @@ export class Scheduler {
   }
 
   private async untilChange(): Promise<void> {
-    this.options.onProgress?.(this.describe());
+    this.reportProgress();
     this.jobEnd = new AbortController();
     await pause(SAMPLE_MS, this.jobEnd.signal);
   }
@@ -266,9 +268,11 @@ export class Scheduler {
   private end(job: Job, seconds: number): void {
     this.running.delete(job);
     this.jobEnd.abort();
-    this.endedCount += 1;
     this.yielding.delete(job);
     this.pace.onEnd(job, seconds);
+    const part = this.status.onEnd(job, this.queue);
+    if (part !== undefined && !this.signal.aborted)
+      this.options.onPartEnd?.(part, this.elapsedSeconds);
   }
 
   /** An elastic job shares the time that the other jobs leave with those that still wait. */
@@ -289,25 +293,21 @@ export class Scheduler {
     return alone + Math.max(sum(shared) / (JOBS_PER_CORE * this.machine.cores), ...shared);
   }
 
-  /** Returns a line such as `45 s, about 2 min left, 12 of 85 done; kv: ...; txn: ...`. */
-  private describe(): string {
-    const jobs = [...this.running.keys(), ...this.queue];
+  private reportProgress(): void {
+    const { status, queue } = this;
+    const jobs = [...this.running.keys(), ...queue];
     const fillsTime = this.endMs < Infinity && jobs.some(({ isElastic }) => isElastic);
     const left = Math.min(this.secondsLeft, fillsTime ? Infinity : this.secondsFor(jobs));
-    const total = this.endedCount + jobs.filter(({ kind }) => kind !== 'repeat').length;
-    const elapsed = Math.round((performance.now() - this.startMs) / 1_000);
-    const estimate = this.signal.aborted ? 'stopping' : describeTimeLeft(left);
-    const summary = `${elapsed} s, ${estimate}, ${this.endedCount} of ${total} done`;
-    return [summary, ...[...this.running.values()].map(({ status }) => status)].join('; ');
+    const time = status.describeTime(this.elapsedSeconds, left, fillsTime);
+    const work = this.signal.aborted ? 'stopping' : status.describeWork(queue);
+    this.options.onProgress?.(`${time}, ${work}`, status.describeParts(queue));
+  }
+
+  private get elapsedSeconds(): number {
+    return (performance.now() - this.startMs) / 1_000;
   }
 }
 
 function isGenerated({ kind }: Job): boolean {
   return kind === 'generated';
-}
-
-function describeTimeLeft(seconds: number): string {
-  if (seconds <= 0) return 'almost done';
-  if (seconds > 90) return `about ${Math.round(seconds / 60)} min left`;
-  return `about ${Math.ceil(seconds / 10) * 10} s left`;
 }

@@ -39,8 +39,8 @@ export interface VerifyOptions {
   readonly directory: string;
   readonly signal: AbortSignal;
   readonly progress: {
-    /** Replaces the status line. */
-    update(text: string): void;
+    /** Replaces the status, which may have a line for each part. */
+    update(text: string, parts?: readonly string[]): void;
     /** Prints a permanent line. */
     line(text: string): void;
   };

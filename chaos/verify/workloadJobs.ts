@@ -114,7 +114,7 @@ export class WorkloadJobs {
       // A workload that was stopped before its cluster had started counts as not run.
       if (slot.signal.aborted && result.history.file === undefined) return;
       this.finished.set(name, result);
-      progress.line(`${name}: ${describeWork(result)}, checked`);
+      progress.line(`${name}: checked ${describeWork(result)}`);
       announce(name, result.properties);
     } catch (error) {
       this.errors.set(name, error as Error);

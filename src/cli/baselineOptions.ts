@@ -81,12 +81,17 @@ export function runOnBuilds({ diff, ...tests }: Tests): Promise<RunReport> {
   });
 }
 
-type Progress = Readonly<Record<'update' | 'line', (text: string) => void>>;
+export interface Progress {
+  update(text: string, parts?: readonly string[]): void;
+  line(text: string): void;
+}
 
 /** Marks the output of the baseline's run. A repeated test runs beside others, and is silent. */
 export function progressOf({ side, only }: TestRun, progress: Progress): Progress {
   const prefix = side === 'baseline' ? 'baseline: ' : '';
-  const printer = (name: keyof Progress) => (text: string) =>
-    only ? undefined : progress[name](prefix + text);
-  return { update: printer('update'), line: printer('line') };
+  if (only) return { update: () => undefined, line: () => undefined };
+  return {
+    update: (text, parts) => progress.update(prefix + text, parts),
+    line: (text) => progress.line(prefix + text),
+  };
 }

@@ -32,6 +32,6 @@ it('the notes of a run name the situations that were left out, and how to run th
   const names = ['lease-checkpoints', 'stored-leases'];
   expect(leftOutNotes(situations.filter(({ name }) => names.includes(name)))).toEqual([
     expect.stringMatching(/^No time for 1 situation: stored-leases\. A run without --minutes/),
-    expect.stringMatching(/Use --situation lease-checkpoints\.$/),
+    expect.stringMatching(/Use --only lease-checkpoints\.$/),
   ]);
 });

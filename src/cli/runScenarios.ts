@@ -13,13 +13,13 @@ import type { RunSettings } from '../../chaos/stage/test';
 import { overallVerdict, verdictLabels, type PropertyResult, type RunReport } from '../../reports';
 import { placeOf } from '../../reports/checkNames';
 import { sum } from '../basics/lists';
-import { progressOf } from './baselineOptions';
+import { progressOf, type Progress } from './baselineOptions';
 import type { RunContext } from './runWithReport';
 
 /** The time that the timed scenarios share if there is no deadline. */
 export const TIMED_MINUTES = 5;
-/** The time of each timed scenario that is repeated, to tell a regression from a race. */
-const REPEAT_SECONDS = 20;
+/** The time of each timed scenario in a quick run, or in a repeat that decides a regression. */
+const SHORT_SECONDS = 20;
 
 interface ScenarioOptions extends Pick<RunSettings, 'seed' | 'point' | 'disk'> {
   readonly selected: readonly Scenario[];
@@ -28,20 +28,24 @@ interface ScenarioOptions extends Pick<RunSettings, 'seed' | 'point' | 'disk'> {
   readonly members?: number;
   readonly plan?: string;
   readonly context: RunContext;
-  readonly progress: Parameters<typeof progressOf>[1];
+  readonly progress: Progress;
 }
 
 export async function runScenarios(run: TestRun, options: ScenarioOptions): Promise<RunReport> {
   const { target, only, signal, directory, deadlineSeconds, earlier } = run;
   const { selected, seed, profile, point, disk, context } = options;
-  const { update, line } = progressOf(run, options.progress);
+  const progress = progressOf(run, options.progress);
+  const line = (text: string): void => progress.line(text);
   const { announce = announcer(line) } = run;
   const places = only?.map(placeOf) ?? [undefined];
   // A check that all scenarios share may not say in which of them it failed.
   const scenarios = selected.filter(({ tests }) =>
     places.some((place) => place === undefined || tests.some(({ name }) => name === place)),
   );
-  const timedSeconds = only ? REPEAT_SECONDS * scenarios.length : TIMED_MINUTES * 60;
+  const timedSeconds = Math.min(
+    TIMED_MINUTES * 60,
+    only || options.short ? SHORT_SECONDS * scenarios.length : Infinity,
+  );
   const results = await runScenarioList({
     scenarios,
     seed,
@@ -59,7 +63,7 @@ export async function runScenarios(run: TestRun, options: ScenarioOptions): Prom
     directory,
     makeCluster: async (place, settings) => makeTarget(target, place, settings, signal),
     ...(run.side === 'target' && { onTarget: context.onTarget }),
-    onProgress: update,
+    onStatus: (text, parts) => progress.update(text, parts),
     onNotice: line,
     onScenario: ({ name }, outcomes) => {
       const checks = outcomes.flatMap(({ properties }) => properties);
@@ -67,7 +71,7 @@ export async function runScenarios(run: TestRun, options: ScenarioOptions): Prom
       announce(name, checks);
     },
   });
-  update('writing the report');
+  progress.update('writing the report');
   if (results.length === 0) return emptyReport(context, target.kind, 'nothing to do');
   const report = reportOf(results, { ...context, isNested: true });
   return {

@@ -7,7 +7,6 @@ import { describeSearch } from '../../../properties/setup/describeSearch';
 import type { PropertyResult } from '../../../reports';
 import { RangeRequest_SortTarget, type TxnRequest } from '../../../src/api';
 import { op } from '../../../src/history';
-import { ProgressLine } from '../../../src/runtime/command/progress';
 import { Ground } from '../../plans/run/ground';
 import {
   FaultyStore,
@@ -37,7 +36,7 @@ async function runSearch(urls: readonly string[], count: number, seed = 'request
     seed,
     directory: mkdtempSync(join(SCRATCH, 'run-')),
     findingsMax: 1,
-    progress: new ProgressLine({ isTTY: false, write: () => undefined }),
+    progress: { update: () => undefined, line: () => undefined },
     signal,
   });
   const byId = new Map(properties.map((property) => [property.id, property]));
@@ -251,7 +250,7 @@ describeSearch('the random request test', () => {
         directory,
         signal,
         findingsMax: 1,
-        progress: new ProgressLine({ isTTY: false, write: () => undefined }),
+        progress: { update: () => undefined, line: () => undefined },
       });
       const alive = properties.find(({ id }) => id === 'requests-alive')!;
       expect(alive.verdict).toBe('fail');

@@ -199,7 +199,7 @@ async function searchRequests(
   const describe = (): string => {
     const total = (countOf: (part: Part) => number): string => groupDigits(sum(all.map(countOf)));
     const sequences = total(({ counts }) => counts.sequences);
-    return `requests: ${total(({ answered }) => answered)} in ${sequences} sequences`;
+    return `requests: ${sequences} sequences, ${total(({ answered }) => answered)} responses`;
   };
   const current = (): Part | undefined => all.find(({ isOver }) => !isOver);
   const free = (): Part | undefined => all.find(({ isOver, isBusy }) => !isOver && !isBusy);
@@ -244,6 +244,5 @@ async function searchRequests(
     },
   });
   await search.run();
-  progress.line(`${describe()}, compared`);
   return requestsResults(search, found, opened.stopReason());
 }

@@ -9,7 +9,6 @@ import { endpoints } from '../../../chaos/targets/endpoints';
 import { describeSearch } from '../../../properties/setup/describeSearch';
 import { propertyRuns } from '../../../properties/setup/propertyRuns';
 import { writeReports } from '../../../reports';
-import { ProgressLine } from '../../runtime/command/progress';
 import { FaultyStore } from '../../../chaos/testing/faultyStores/faultyStore';
 import { scrambled } from '../../../chaos/testing/faultyStores/scrambledStore';
 
@@ -61,7 +60,7 @@ describeSearch('with randomly corrupted responses', () => {
         findingsMax: 3,
         seed,
         directory,
-        progress: new ProgressLine({ isTTY: false, write: () => undefined }),
+        progress: { update: () => undefined, line: () => undefined },
         signal: new AbortController().signal,
       });
       // A random error need not recur in a replay, and its result is then inconclusive.

@@ -1,4 +1,7 @@
-/** Shows progress: one updating line on a terminal, or an occasional new line in a CI log. */
+/**
+ * Shows progress. A terminal gets a block of lines that is rewritten in place. A log gets a line
+ * for each event, and now and then the first line of that block, so that CI sees a sign of life.
+ */
 import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
 import { columnsOf, fitLines, wrap } from '../../basics/wrap';
 import { withoutSecrets } from '../secrets';
@@ -6,56 +9,67 @@ import { withoutSecrets } from '../secrets';
 export interface ProgressStream {
   readonly isTTY?: boolean;
   readonly columns?: number;
+  readonly rows?: number;
   write(text: string): unknown;
 }
 
-const LINE_INTERVAL_MS = 5_000;
+/** The pause between two status lines of a log doubles from the first of these to the second. */
+const logIntervalsMs = { first: 15_000, last: 120_000 };
 const REWRITE_INTERVAL_MS = 100;
 
 export class ProgressLine {
-  private lastShownMs = -Infinity;
+  private nextMs = -Infinity;
+  private logIntervalMs = logIntervalsMs.first;
   private lastText = '';
-  private isLineVisible = false;
+  private visibleCount = 0;
 
   constructor(
     private readonly stream: ProgressStream,
     private readonly nowMs: () => number = () => performance.now(),
   ) {}
 
-  /** Shows the current activity, unless the previous update was too recent. */
-  update(text: string): void {
+  /** Shows the current activity and its `parts`, unless the previous update was too recent. */
+  update(text: string, parts: readonly string[] = []): void {
     const now = this.nowMs();
-    const isTerminal = this.stream.isTTY === true;
-    const interval = isTerminal ? REWRITE_INTERVAL_MS : LINE_INTERVAL_MS;
-    if (now - this.lastShownMs < interval || (!isTerminal && text === this.lastText)) return;
-    this.lastText = text;
-    this.lastShownMs = now;
-    if (!isTerminal) {
-      this.write(text);
-      return;
+    if (now < this.nextMs) return;
+    if (this.stream.isTTY === true) {
+      this.nextMs = now + REWRITE_INTERVAL_MS;
+      this.rewrite([text, ...parts.map((part) => `  ${part}`)]);
+    } else if (text !== this.lastText) {
+      this.nextMs = now + this.logIntervalMs;
+      this.logIntervalMs = Math.min(logIntervalsMs.last, 2 * this.logIntervalMs);
+      this.lastText = text;
+      this.line(text);
     }
-    // The line is rewritten in place, so it must not reach the edge of the terminal.
-    const [first, ...rest] = wrap(escapeTerminal(withoutSecrets(text)), columnsOf(this.stream) - 5);
-    const shown = first!.slice(0, columnsOf(this.stream) - 5) + (rest.length > 0 ? ' ...' : '');
-    this.stream.write(`\r\u001b[K${shown}`);
-    this.isLineVisible = true;
   }
 
   /** Prints a line that progress updates do not overwrite. */
   line(text: string): void {
     this.clear();
-    this.write(text);
-    this.lastShownMs = -Infinity;
-  }
-
-  /** Erases the progress line from the terminal. */
-  clear(): void {
-    if (this.isLineVisible) this.stream.write('\r\u001b[K');
-    this.isLineVisible = false;
-  }
-
-  private write(text: string): void {
     const safe = escapeTerminalLines(withoutSecrets(text));
     this.stream.write(`${fitLines(safe, columnsOf(this.stream))}\n`);
+  }
+
+  /** Erases the progress from the terminal. */
+  clear(): void {
+    if (this.visibleCount === 0) return;
+    this.stream.write(this.erasure);
+    this.visibleCount = 0;
+    this.nextMs = -Infinity;
+  }
+
+  private get erasure(): string {
+    return `\r\u001b[K${'\u001b[A\u001b[K'.repeat(Math.max(0, this.visibleCount - 1))}`;
+  }
+
+  /** The cursor cannot return to a line that has wrapped, or has scrolled off the screen. */
+  private rewrite(texts: readonly string[]): void {
+    const width = columnsOf(this.stream) - 5;
+    const lines = texts.slice(0, this.stream.rows || Infinity).map((text) => {
+      const [first = '', ...rest] = wrap(escapeTerminal(withoutSecrets(text)), width);
+      return first.slice(0, width) + (rest.length > 0 ? ' ...' : '');
+    });
+    this.stream.write(this.erasure + lines.join('\n'));
+    this.visibleCount = lines.length;
   }
 }
