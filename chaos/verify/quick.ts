@@ -19,7 +19,7 @@ import { emptyReport, reportOf } from '../report';
 import type { Scheduler } from '../schedule/scheduler';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
-import { CASES_DEFAULT, EXPLORE, SHORT_CASES } from '../searches/explore/explore';
+import { CASES_DEFAULT, EXPLORE } from '../searches/explore/explore';
 import { RANDOM_SEQUENCES } from '../searches/requests/part';
 import { quickMemory } from '../suite/resources/memory';
 import { queueScenarios } from '../runners/runScenarios';
@@ -41,6 +41,9 @@ import { describeWork } from './workloadJobs';
 export const quickSteps = ['requests', 'kill', 'lag', 'memory', EXPLORE, API];
 /** The order in which the steps start. */
 export const quickParts = [API, 'requests', EXPLORE, 'kill', 'memory', 'lag'];
+
+/** The fixed requests, which find most crashes, cost more than these drawn ones. */
+const quickAmounts = { cases: 5, requests: { count: 15 } };
 
 const LAG_TITLE = 'a follower lags past the catch-up window and recovers from a snapshot';
 const memoryLabels = { 'MiB written': 'MiB written', 'MiB at most': 'MiB of memory at most' };
@@ -71,13 +74,9 @@ export async function quickReport(
 ): Promise<RunReport> {
   const { target, signal, progress, steps = quickSteps } = options;
   const api = new ApiJob(scheduler, { ...options, hasTable: steps.includes(API) });
-  const requests = steps.includes('requests')
-    ? new RequestsJob(scheduler, options, api)
-    : undefined;
-  const amounts = { ...options.amounts, cases: SHORT_CASES };
-  const cases = steps.includes(EXPLORE)
-    ? new ExploreJob(scheduler, { ...options, amounts }, api)
-    : undefined;
+  const short = { ...options, amounts: { ...options.amounts, ...quickAmounts } };
+  const requests = steps.includes('requests') ? new RequestsJob(scheduler, short, api) : undefined;
+  const cases = steps.includes(EXPLORE) ? new ExploreJob(scheduler, short, api) : undefined;
   const all = Object.entries({ memory: quickMemory, kill: killScenario(options), lag: quickLag });
   const selected = all.filter(([name]) => steps.includes(name));
   const scenarioResults = queueScenarios(scheduler, {
@@ -125,6 +124,7 @@ export async function quickReport(
     ...(api.table && { api: api.table }),
     properties: withExplanations(properties, api.outcomes),
     notes: allNotes,
+    workNotes: notes,
   };
 }
 
@@ -164,10 +164,10 @@ function fullRunNote({ target, profile = 'etcd' }: PartOptions): string {
     counted(scripts.length, 'situation'),
   ];
   const parts = [
-    counted(CASES_DEFAULT - SHORT_CASES, 'more generated case'),
+    counted(CASES_DEFAULT - quickAmounts.cases, 'more generated case'),
     counted(profiles[profile].workloads.length, 'longer workload'),
     ...(target.kind === 'endpoints' ? [] : onOwnClusters),
     ...(target.kind === 'reference' ? ['the simulator'] : []),
   ];
-  return `A full run, without --quick, adds ${listed(parts)}.`;
+  return `--quick left out ${listed(parts)}.`;
 }
