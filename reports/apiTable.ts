@@ -27,7 +27,7 @@ const looks: Readonly<Record<ApiResult, { label: string; look: string; mark: str
   notTested: { label: 'not tested', look: 'skipped', mark: '❔' },
 };
 const apiNames = { etcd: 'the etcd API', kubernetes: "Kubernetes' part of the etcd API" };
-/** The first lines of a run name this many rows that are wrong. Its page has all of them. */
+/** The overview names this many rows that are wrong. The table has all of them. */
 const NAMED_MAX = 5;
 
 /** Counts the results: `40 of 75 behaviours work, 30 unsupported, 5 wrong`. */
@@ -86,8 +86,10 @@ function areasOf({ findings }: ApiTable): readonly (readonly [string, readonly A
   return [...groupBy(findings, ({ area }) => area)];
 }
 
-/** Says what works, for the first lines of a run's report. */
-export function apiOverview(api: ApiTable): readonly string[] {
+/** Says what works and, if it `isFull`, in which areas. */
+export function apiOverview(api: ApiTable, isFull = true): readonly string[] {
+  const counts = `In ${apiNames[api.profile]}, ${tally(api.findings.map(({ result }) => result))}`;
+  if (!isFull) return [`${counts}.`];
   const areas = areasOf(api).map(([area, rows]) => {
     return `${area} ${rows.filter(({ result }) => result === 'works').length} of ${rows.length}`;
   });
@@ -99,8 +101,7 @@ export function apiOverview(api: ApiTable): readonly string[] {
       ? []
       : `${capitalized(looks[wanted].label)}: ${listed(titles, NAMED_MAX)}.`;
   });
-  const counts = tally(api.findings.map(({ result }) => result));
-  return [`In ${apiNames[api.profile]}, ${counts} (${areas.join('; ')}).`, ...failures];
+  return [`${counts} (${areas.join('; ')}).`, ...failures];
 }
 
 /** Renders the table for a terminal or a text file, with the failed rows and the summary last. */
@@ -174,7 +175,7 @@ function tableOf(rows: readonly ApiTableRow[]): Markup {
   return table(columns, rows.map(cellsOf));
 }
 
-/** Renders the table as the first section of a run's page. */
+/** Renders the table as a section of a run's page. */
 export function apiSection(api: ApiTable): Markup {
   const tables = areasOf(api).map(([area, rows]) => [tag('h3', capitalized(area)), tableOf(rows)]);
   const content = [tags('p', apiOverview(api)), collapsible('The conformance table', tables)];

@@ -45,7 +45,7 @@ export interface ResponseChange {
   readonly title: string;
   /** The cluster and the steps of the plan. */
   readonly lines: readonly string[];
-  /** The plan for `--plan`, if the command stores a run. */
+  /** The plan for `crucible replay`, if the command stores a run. */
   readonly planFile?: string;
 }
 

@@ -262,6 +262,8 @@ export interface RunReport {
   readonly histories: readonly NamedHistory[];
   /** Remarks for the reader, e.g. that the run was aborted. */
   readonly notes: readonly string[];
+  /** Those of the notes that only describe the work, which a short list of findings leaves out. */
+  readonly workNotes?: readonly string[];
   /** The conformance table, if the run made one. */
   readonly api?: ApiRows;
   /** What became of the stored plans that the run replayed. */

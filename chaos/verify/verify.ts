@@ -49,7 +49,8 @@ export async function verify(request: VerifyOptions, command: string): Promise<R
     ...(request.isQuick ? { parts: quickParts } : deadlineSeconds !== undefined && { parts }),
     signal,
     isSerial: target.kind === 'endpoints',
-    onProgress: (text) => progress.update(text),
+    onProgress: (text, lines) => progress.update(text, lines),
+    onPartEnd: (part, seconds) => progress.line(`${part}: done at ${Math.round(seconds)} s`),
   });
   const report = await (request.isQuick ? quickReport : fullReport)(scheduler, options, command);
   progress.update('writing the report');
@@ -97,11 +98,13 @@ async function fullReport(
     requests.hasDiverged && results.some(({ name }) => name === 'compaction')
       ? ['the compaction workload avoided the transactions that make these replicas diverge']
       : [];
+  const workNotes = [...divergenceNotes, ...cases.notes, ...scripts.notes];
   return {
     ...report,
     ...(api.table && { api: api.table }),
     faults: [...report.faults, ...cases.faults],
-    notes: [...report.notes, ...divergenceNotes, ...cases.notes, ...scripts.notes],
+    notes: [...report.notes, ...workNotes],
+    workNotes,
     properties: withExplanations(
       rejectionsFirst([...others, ...report.properties, ...workloads.notRun]),
       api.outcomes,

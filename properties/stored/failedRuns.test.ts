@@ -15,6 +15,13 @@ function failedRunsOf(version: string) {
   });
 }
 
+/** A stored command still works, but reports now select the same test with `--only` alone. */
+function withOneSelector(command: string): string {
+  return command
+    .replace(/situations --situation (\S+) --situation-seconds \d+/, '$1')
+    .replace(/workloads --workload /, '');
+}
+
 it.each(versionsWith('failed.json.gz').flatMap(failedRunsOf))(
   'a stored failed run keeps its findings: $store, stored by $version',
   ({ report, causes }) => {
@@ -30,7 +37,7 @@ it.each(versionsWith('failed.json.gz').flatMap(failedRunsOf))(
     ];
     expect(inStableOrder(records)).toMatchObject(
       inStableOrder(causes).map(({ key, harm, witness, properties, again }) => {
-        return { key, harm, witness, properties, again };
+        return { key, harm, witness, properties, again: withOneSelector(again as string) };
       }),
     );
   },

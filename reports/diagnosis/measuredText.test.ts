@@ -17,7 +17,7 @@ const crashWith = (controls: Controls): Finding =>
   findingOf(findingKinds.crash, { observed: 'm1 crashed', crash, controls });
 
 it.each<[Controls, string]>([
-  [{}, 'How many members it crashes is unknown. Whether a restart helps is unknown.'],
+  [{}, ''],
   [
     { outage: { members: 3, crashed: 3, afterRestart: 'crashes' } },
     'It crashed all 3 members. A restart ended in another crash.',
@@ -32,12 +32,12 @@ it.each<[Controls, string]>([
 
 it('the general meaning of a kind of defect is not given as a measurement', () => {
   const finding = findingOf(findingKinds.stale, { observed: '' });
-  expect(describeEffect(finding)).toMatch(/^Unknown \(not measured\)\. In general: Clients/);
+  expect(describeEffect(finding)).toMatch(/^In general: Clients/);
 });
 
 it.each<[Controls, string]>([
   [{ withoutFaults: false }, 'a fault: it did not occur without the faults of its plan'],
-  [{ allRequests: { writer: false, root: false } }, 'unknown'],
+  [{ allRequests: { writer: false, root: false } }, ''],
   [
     { allRequests: { anonymous: true } },
     'any client: it needs no login, even if authentication is on',
@@ -52,7 +52,7 @@ it.each<[Controls, string]>([
       'permission; the last request can come from a client without a login',
   ],
 ])('the trigger with %j is "%s"', (controls, text) => {
-  expect(describeTrigger(crashWith(controls))).toBe(`${text}; Kubernetes: unknown`);
+  expect(describeTrigger(crashWith(controls))).toBe(text);
 });
 
 it.each(['etcd', 'reference'])(

@@ -1,4 +1,4 @@
-/** Says what a finding does and what causes it: as its control runs showed, or else "unknown". */
+/** Says what a finding does and what causes it: as far as its control runs have shown that. */
 import type { Finding } from '../../models/check';
 import {
   senders,
@@ -39,8 +39,7 @@ export function describeCrashed({ crashed, members }: Outage): string {
 function describeOutage(outage: Outage): string {
   const { crashed, members, othersServe } = outage;
   const start = `It crashed ${describeCrashed(outage)}`;
-  if (crashed === members || crashed === 0) return `${start}.`;
-  if (othersServe === undefined) return `${start}; whether the rest kept serving is unknown.`;
+  if (crashed === members || crashed === 0 || othersServe === undefined) return `${start}.`;
   return `${start}, ${othersServe ? 'and the rest kept serving' : 'which left no quorum'}.`;
 }
 
@@ -57,13 +56,12 @@ export function describeEffect({ controls = {}, crash, effect }: Finding): strin
   const onCluster = recurrence(onThreeMembers, 'on 3 members');
   const sentences = crash
     ? [
-        outage ? describeOutage(outage) : 'How many members it crashes is unknown.',
+        outage && describeOutage(outage),
         onThreeMembers === false && onCluster,
-        restart ? restartTexts[restart] : 'Whether a restart helps is unknown.',
+        restart && restartTexts[restart],
       ]
     : [onCluster, recurrence(afterRestart, 'after a restart of all members')];
-  const measured = sentences.filter(Boolean).join(' ') || 'Unknown (not measured).';
-  return effect === undefined ? measured : `${measured} In general: ${effect}`;
+  return [...sentences, effect && `In general: ${effect}`].filter(Boolean).join(' ');
 }
 
 /** Names the weakest sender that caused the failure, and the next one if that did not. */
@@ -87,12 +85,11 @@ function describeCause({ controls = {}, trigger }: Finding): readonly string[] {
     withoutFaults && 'it needs no fault',
   ].filter((part) => typeof part === 'string');
   if (parts.length > 0) return parts;
-  return [trigger === undefined ? 'unknown' : `unknown (${circumstances[trigger]})`];
+  return trigger === undefined ? [] : [`not isolated; ${circumstances[trigger]}`];
 }
 
 export function describeTrigger(finding: Finding, hasOwnApi = false): string {
-  if (hasOwnApi) return describeCause(finding).join('; ');
   // Kubernetes may reach a defect by other requests than these, so nothing shows that it cannot.
-  const kubernetes = finding.isSentByKubernetes ? 'sends such requests' : 'unknown';
-  return [...describeCause(finding), `Kubernetes: ${kubernetes}`].join('; ');
+  const kubernetes = finding.isSentByKubernetes && !hasOwnApi && 'Kubernetes sends such requests';
+  return [...describeCause(finding), kubernetes].filter(Boolean).join('; ');
 }

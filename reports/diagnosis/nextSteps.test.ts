@@ -105,9 +105,9 @@ it('a finding without control runs claims no trigger, whatever its upstream issu
   ];
   const causes = diagnose(runOn('etcd', '3.4.23', ...results));
   expect(causes.map((cause) => Object.fromEntries(findingDetails(cause))['trigger'])).toEqual([
-    'unknown (seen after a fault); Kubernetes: unknown',
-    'unknown (seen with administrative requests); Kubernetes: unknown',
-    'unknown; Kubernetes: unknown',
+    'not isolated; seen after a fault',
+    'not isolated; seen with administrative requests',
+    undefined,
   ]);
 });
 
@@ -177,14 +177,6 @@ describe('a crash without an upstream issue', () => {
     });
     const causes = diagnose(runOn('etcd', '3.4.23', ...results));
     expect(causes.map(({ witness }) => witness.id)).toEqual(['crashes', 'serves']);
-  });
-
-  it('is listed in the terminal with its trigger, even among many findings', () => {
-    const others = ['a', 'b', 'c'].map((id) => failure(id, { category: 'data' }));
-    const result = crashed();
-    const finding = { ...result.finding!, trigger: 'administrator' } as const;
-    const screen = screenOf(runOn('etcd', '3.4.23', ...others, { ...result, finding }));
-    expect(screen).toMatch(/^4 .*\n +trigger: unknown \(seen with administrative requests\)/m);
   });
 
   it('is printed in the terminal with the request that caused it', () => {

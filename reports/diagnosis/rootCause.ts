@@ -19,7 +19,7 @@ export interface RootCause {
   readonly seen: string;
   /** When the defect was observed, and after which fault. */
   readonly when: string | undefined;
-  /** The impact, as far as it was measured. */
+  /** The impact, as far as it was measured; empty if it was not. */
   readonly effect: string;
   readonly upstream: Upstream | undefined;
   readonly trigger: Trigger | 'unknown';

@@ -1,5 +1,6 @@
 /** The result of a run in a terminal: its order, its width, and the lines meant for copying. */
 import fc from 'fast-check';
+import type { Category } from '../../models/check';
 import { failed } from '../checkResults';
 import type { PropertyResult, RunReport } from '../runReport';
 import { renderRows } from '../terminal';
@@ -9,10 +10,8 @@ import { causeTitle } from './findingText';
 import { renderDiagnosis, type ScreenOptions } from './screen';
 import { legacyFailure, lossyStoreFailures, reportWith } from './testing';
 
-const ROWS_COMMAND = 'crucible report run --rows';
-
 function linesOf(report: RunReport, options: Partial<ScreenOptions> = {}): readonly string[] {
-  const screen = { colours: false, rowsCommand: ROWS_COMMAND, ...options };
+  const screen = { colours: false, ...options };
   return renderDiagnosis(report, screen).trimEnd().split('\n');
 }
 
@@ -27,7 +26,6 @@ describe('a failing run', () => {
       '1  DATA       After kill all at 2.1 s, 107 acknowledged changes were gone',
       '2  EVENTS     Progress notifications arrive out of order with events',
     ]);
-    expect(lines).toContain('   upstream   etcd-io/etcd#15220, fixed in 3.4.25, 3.5.8');
     expect(lines.at(-1)).toBe('3 findings: 8 of 8 checks failed (etcd 3.4.23, 5.3 s, seed a b)');
   });
 
@@ -37,11 +35,41 @@ describe('a failing run', () => {
     ),
   );
 
-  it('shows only the first of many findings in full, and says how to see the others', () => {
-    const text = linesOf(large).join('\n');
-    expect(text.match(/known\.yaml/g)).toHaveLength(1);
-    expect(text).toContain('\n   and 10 more\n');
-    expect(text).toContain(`To see every finding in full:\n  ${ROWS_COMMAND}\n`);
+  it('counts the findings that do not fit', () => {
+    expect(linesOf(large)).toContain('... and 28 more findings');
+  });
+
+  const finding = (category: Category, kind: string, fields = {}) => ({
+    ...failed(
+      { id: kind, title: '' },
+      {},
+      { kind, signature: kind, title: kind, category, observed: '' },
+    ),
+    ...fields,
+  });
+  const small = [finding('api', 'header'), finding('api', 'code')];
+  const listOf = (...results: readonly PropertyResult[]) => {
+    const lines = linesOf(reportWith(...results));
+    return lines.slice(0, lines.indexOf(''));
+  };
+
+  it('gives small deviations one line below a loss, but never hides a regression there', () => {
+    const trial = { signature: 'count', outcome: 'regression' };
+    expect(listOf(...small, finding('api', 'count', { trial }), finding('data', 'loss'))).toEqual([
+      '1  DATA       loss',
+      '4  API        Regression: count',
+      '   API        2 smaller deviations from the documented API',
+    ]);
+  });
+
+  it('lists small deviations if nothing is worse', () => {
+    expect(listOf(...small)).toEqual(['1  API        header', '2  API        code']);
+  });
+
+  it('leaves out the notes that only describe the work', () => {
+    const report = { ...reportWith(...small), notes: ['ran', 'left a key'], workNotes: ['ran'] };
+    expect(linesOf(report).filter((line) => line.startsWith('note'))).toEqual(['note: left a key']);
+    expect(linesOf(report, { isFull: true })).toContain('note: ran');
   });
 
   it('prints every finding in full on request', () => {
@@ -64,25 +92,24 @@ describe('a run without new findings', () => {
   it('ends with a few lines that count the skipped checks', () => {
     expect(linesOf(runOf(passed, passed, skipped))).toEqual([
       'Checked 1,200 operations without faults.',
-      'Skipped 1 check. To see the reason:',
-      `  ${ROWS_COMMAND}`,
+      'Skipped 1 check.',
       'All 2 checks passed (etcd 3.4.23, 5.3 s, seed a b)',
     ]);
   });
 
   it('counts known failures, and lists them only on request', () => {
     const report = runOf(passed, legacyFailure('c', 'it broke', { known: 'later' }));
-    expect(linesOf(report).join('\n')).toMatch(/To see the known finding:[^]*; 1 known failure/);
+    expect(linesOf(report).join('\n')).toContain('; 1 known failure');
     expect(linesOf(report, { isFull: true })[0]).toMatch(/^1 {2}known /);
   });
 
-  it('shows every reason for an inconclusive check', () => {
+  it('counts the reasons for inconclusive checks, and shows them all on request', () => {
     const reasons = 'abcdefghijklmnopqrstuvwxyz'
       .split('')
       .map((letter) => `member ${letter} was silent`);
-    const text = linesOf(runOf(...reasons.map((reason) => result('x', 'unknown', reason)))).join(
-      '\n',
-    );
+    const report = runOf(...reasons.map((reason) => result('x', 'unknown', reason)));
+    expect(linesOf(report)).toContain('... and 22 more reasons');
+    const text = linesOf(report, { isFull: true }).join('\n');
     expect(reasons.filter((reason) => !text.includes(reason))).toEqual([]);
   });
 
@@ -121,7 +148,7 @@ it('every line fits the terminal, except whole lines for copying, and no headlin
       const lines = linesOf(report, { columns, isFull });
       const all = [...lines, ...renderRows(report, { colours: false, columns }).split('\n')];
       expect(all.filter((line) => line.length > columns && !toCopy.includes(line))).toEqual([]);
-      for (const whole of isFull ? toCopy : toCopy.slice(0, 2)) {
+      for (const whole of isFull ? toCopy : []) {
         expect(lines.some((line) => line.endsWith(whole))).toBe(true);
       }
       const flat = lines.join(' ').replaceAll(/ +/g, ' ');

@@ -1,8 +1,8 @@
 /**
- * Renders a run for a terminal: what works, then its findings, and its result last.
+ * Renders a run for a terminal, on one screen: its findings, what did not run, and its result.
  *
  * Invariants: a headline is wrapped and never shortened. A line that is meant for copying is
- * neither wrapped nor shortened. Every reason for an inconclusive check is shown.
+ * neither wrapped nor shortened. Whatever the screen leaves out is counted.
  */
 import { counted, plural } from '../../src/basics/words';
 import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/basics/wrap';
@@ -26,8 +26,6 @@ import { operationsOf, reasonsOf } from './overview';
 export interface ScreenOptions extends TerminalOptions {
   /** Whether to show every finding in full, and to list the known ones. Default false. */
   readonly isFull?: boolean;
-  /** The command that prints whatever this output omits. */
-  readonly rowsCommand?: string;
 }
 
 export interface CauseTextOptions {
@@ -39,9 +37,9 @@ export interface CauseTextOptions {
 
 const TEST_MESSAGE_COLUMNS = 100;
 const LABEL_WIDTH = 14;
-const LISTED_FINDINGS_MAX = 30;
-/** With more findings than this, only the most severe one is shown in detail. */
-const DETAILED_FINDINGS_MAX = 3;
+const LISTED_FINDINGS_MAX = 12;
+/** The limit for each of the other lists, such as the reasons of inconclusive checks. */
+const LISTED_ITEMS_MAX = 4;
 /** A detail can quote a store's whole response, so only the report files have all of it. */
 const DETAIL_LINES_MAX = 6;
 /** Longer counterexamples appear only in the report files. */
@@ -65,21 +63,27 @@ function detailLines(
   exampleLines: number,
   linesMax: number,
 ): readonly string[] {
-  const { witness, again, knownYaml } = cause;
   const all =
-    exampleLines === 0 ? [] : (witness.counterexample?.lines ?? []).flatMap(printableLines);
-  const omissionNote =
-    all.length > exampleLines ? [`... and ${counted(all.length - exampleLines, 'more line')}`] : [];
-  const toCopy = (label: string, text: string): readonly string[] =>
-    copyable(`   ${label}`.padEnd(LABEL_WIDTH), printable(text), columns);
+    exampleLines === 0 ? [] : (cause.witness.counterexample?.lines ?? []).flatMap(printableLines);
   return [
     ...findingDetails(cause).flatMap(([label, text]) =>
       labelled(`   ${label}`, text, columns, linesMax),
     ),
     ...(all.length === 0 ? [] : ['   counterexample']),
-    ...[...all.slice(0, exampleLines), ...omissionNote].map((line) =>
+    ...[...all.slice(0, exampleLines), ...more(all.length - exampleLines, 'line')].map((line) =>
       fitLines(`     ${line}`, columns),
     ),
+  ];
+}
+
+function more(count: number, noun: string): readonly string[] {
+  return count > 0 ? [`... and ${counted(count, `more ${noun}`)}`] : [];
+}
+
+function linesToCopy({ again, knownYaml }: RootCause, columns: number): readonly string[] {
+  const toCopy = (label: string, text: string): readonly string[] =>
+    copyable(`   ${label}`.padEnd(LABEL_WIDTH), printable(text), columns);
+  return [
     ...(again === undefined ? [] : toCopy('reproduce', pastable(again))),
     ...knownYaml.flatMap((entry) => toCopy('known.yaml', entry)),
   ];
@@ -90,59 +94,92 @@ export function causeLines(
   cause: RootCause,
   { columns = TEST_MESSAGE_COLUMNS, exampleLines = 0 }: CauseTextOptions = {},
 ): readonly string[] {
-  return [printable(causeTitle(cause)), ...detailLines(cause, columns, exampleLines, Infinity)];
+  const details = detailLines(cause, columns, exampleLines, Infinity);
+  return [printable(causeTitle(cause)), ...details, ...linesToCopy(cause, columns)];
 }
 
 type Screen = ScreenOptions & { readonly columns: number };
 
+function isRegression({ witness }: RootCause): boolean {
+  return witness.trial?.outcome === 'regression';
+}
+
 function headlineLines(cause: RootCause, index: number, screen: Screen): readonly string[] {
   const isKnown = cause.known !== undefined;
   const label = `${String(index + 1).padEnd(2)} ${isKnown ? 'known' : cause.harm.toUpperCase()} `;
-  return labelled(label, causeTitle(cause), screen.columns).map((line) =>
+  const title = `${isRegression(cause) ? 'Regression: ' : ''}${causeTitle(cause)}`;
+  return labelled(label, title, screen.columns).map((line) =>
     colourize(isKnown ? 'skipped' : 'fail', line, screen),
   );
 }
 
 function findingLines(cause: RootCause, index: number, screen: Screen): readonly string[] {
+  const { columns, isFull = false } = screen;
   const { lines = [] } = cause.witness.counterexample ?? {};
   // Skip the counterexample of a single request: the "observed" line already shows all of it.
   const isSingleStep = cause.finding.actual !== undefined && lines.length <= SINGLE_STEP_LINES;
-  const hasExample = index === 0 && lines.length <= EXAMPLE_LINES_MAX && !isSingleStep;
-  const linesMax = screen.isFull === true ? Infinity : DETAIL_LINES_MAX;
+  // In full, the table of checks has printed the steps.
+  const hasExample = !isFull && lines.length <= EXAMPLE_LINES_MAX && !isSingleStep;
+  const linesMax = isFull ? Infinity : DETAIL_LINES_MAX;
   return [
     ...headlineLines(cause, index, screen),
-    ...detailLines(cause, screen.columns, hasExample ? EXAMPLE_LINES_MAX : 0, linesMax),
+    ...detailLines(cause, columns, hasExample ? EXAMPLE_LINES_MAX : 0, linesMax),
+    ...(isFull ? linesToCopy(cause, columns) : []),
   ];
 }
 
-/** Returns the list of findings, and then the details of some or all of them. */
-function findingSections(causes: readonly RootCause[], screen: Screen): (readonly string[])[] {
-  const { isFull = false } = screen;
-  const listed = isFull ? causes : causes.slice(0, LISTED_FINDINGS_MAX);
-  const detailed = isFull || causes.length <= DETAILED_FINDINGS_MAX ? causes : causes.slice(0, 1);
-  const list = listed.flatMap((cause, i) => {
-    // The trigger decides whether a finding matters to the user, so it is never left out.
-    const trigger = `trigger: ${cause.triggerText}`;
-    const triggerLines = i < detailed.length ? [] : labelled('', trigger, screen.columns);
-    return [...headlineLines(cause, i, screen), ...triggerLines];
-  });
-  if (listed.length < causes.length) list.push(`   and ${causes.length - listed.length} more`);
-  const details = detailed.map((cause, i) => findingLines(cause, i, screen));
-  return causes.length > 1 ? [list, ...details] : details;
+/** Lists the findings. Below a loss or an outage, the deviations from the API share one line. */
+function findingList(causes: readonly RootCause[], screen: Screen): readonly string[] {
+  const hasWorse = causes.some(({ harm }) => harm === 'data' || harm === 'outage');
+  const small = causes.filter((cause) => hasWorse && cause.harm === 'api' && !isRegression(cause));
+  const listed = small.length > 1 ? causes.filter((cause) => !small.includes(cause)) : causes;
+  const shared = `${small.length} smaller deviations from the documented API`;
+  return [
+    ...listed
+      .slice(0, LISTED_FINDINGS_MAX)
+      .flatMap((cause) => headlineLines(cause, causes.indexOf(cause), screen)),
+    ...more(listed.length - LISTED_FINDINGS_MAX, 'finding'),
+    ...(small.length > 1 ? labelled('   API', shared, screen.columns) : []),
+  ];
 }
 
-/** Lists why checks were inconclusive, and then any notes. */
-function remarkLines(report: RunReport, { columns }: Screen): readonly string[] {
-  const { properties } = report;
+/** A single finding leaves room for its details. */
+function findingSections(causes: readonly RootCause[], screen: Screen): (readonly string[])[] {
+  if (screen.isFull !== true && causes.length > 1) return [findingList(causes, screen)];
+  return causes.map((cause, i) => findingLines(cause, i, screen));
+}
+
+/** The findings name the regressions, and the result counts what is unchanged. */
+function changeLists(
+  report: RunReport,
+  { columns, isFull = false }: Screen,
+): (readonly string[])[] {
+  const itemsMax = isFull ? Infinity : LISTED_ITEMS_MAX;
+  return changeSections(report)
+    .filter(({ kind }) => isFull || kind === 'changed' || kind === 'coverage')
+    .map(({ items, ...list }) => [
+      ...changeLines({ ...list, items: items.slice(0, itemsMax) }, columns, isFull),
+      ...more(items.length - itemsMax, 'item'),
+    ]);
+}
+
+/** Lists why checks were inconclusive, and then the notes. */
+function remarkLines(report: RunReport, { columns, isFull = false }: Screen): readonly string[] {
+  const { properties, workNotes = [] } = report;
   // If nothing was checked, the reasons for the skips are all that explains the result.
   const isAllSkipped = properties.every(({ verdict }) => verdict === 'skipped');
   const label = isAllSkipped ? 'skipped' : 'inconclusive';
+  const reasons = reasonsOf(properties, isAllSkipped ? 'skipped' : 'unknown');
+  const itemsMax = isFull ? Infinity : LISTED_ITEMS_MAX;
+  // Any other note may tell the user about data that the run left in the store.
+  const hasRoom = isFull || properties.every(({ verdict }) => verdict !== 'fail');
+  const notes = report.notes.filter((note) => hasRoom || !workNotes.includes(note));
   return [
-    ...reasonsOf(properties, isAllSkipped ? 'skipped' : 'unknown').flatMap((reason) =>
-      labelled(label, reason, columns, DETAIL_LINES_MAX),
-    ),
-    // Never omit notes: one may tell the user about data that the run left in the store.
-    ...[...new Set(noteLines(report))].map((line) => fitLines(line, columns)),
+    ...reasons
+      .slice(0, itemsMax)
+      .flatMap((reason) => labelled(label, reason, columns, DETAIL_LINES_MAX)),
+    ...more(reasons.length - itemsMax, 'reason'),
+    ...[...new Set(noteLines({ ...report, notes }))].map((line) => fitLines(line, columns)),
   ];
 }
 
@@ -165,48 +202,23 @@ function evidenceLines({ properties, faults }: RunReport): readonly string[] {
   return [`Checked ${work} ${faultText}.`];
 }
 
-/** Counts what the output omits, and gives the command that shows it. */
-function omissionLines(
-  { properties }: RunReport,
-  causes: readonly RootCause[],
-  { isFull = false, rowsCommand, columns }: Screen,
-): readonly string[] {
-  const skipped = properties.filter(({ verdict }) => verdict === 'skipped').length;
-  const known = causes.filter((cause) => cause.known !== undefined).length;
-  const count = skipped === 0 ? [] : [`Skipped ${counted(skipped, 'check')}.`];
-  const omitted = [
-    skipped > 0 && skipped < properties.length && `the ${plural(skipped, 'reason')}`,
-    causes.length - known > DETAILED_FINDINGS_MAX
-      ? 'every finding in full'
-      : known > 0 && `the known ${plural(known, 'finding')}`,
-  ].filter(Boolean);
-  if (isFull || rowsCommand === undefined || omitted.length === 0) return count;
-  const sentence = [...count, `To see ${omitted.join(' and ')}:`].join(' ');
-  return [...wrap(sentence, columns), `  ${printable(rowsCommand)}`];
-}
-
 export function renderDiagnosis(report: RunReport, options: ScreenOptions): string {
-  const screen = { columns: COLUMNS_DEFAULT, ...options };
+  const screen = { columns: COLUMNS_DEFAULT, isFull: false, ...options };
+  const { columns, isFull } = screen;
   const causes = diagnose(report);
-  const shown = causes.filter(({ known }) => known === undefined || screen.isFull === true);
+  const shown = causes.filter(({ known }) => known === undefined || isFull);
   // With a baseline, the question is what changed, and not which release is better.
   const upgrades = report.baseline ? [] : upgradeLines(causes, report.target);
+  const skipped = report.properties.filter(({ verdict }) => verdict === 'skipped').length;
+  const works = report.api ? apiOverview(report.api, isFull) : [];
   const ending = [
-    ...upgrades.flatMap((line) => wrap(printable(line), screen.columns)),
-    ...scriptLines(shown, screen),
+    ...[...works, ...upgrades].flatMap((line) => wrap(printable(line), columns)),
+    ...(isFull ? scriptLines(shown, screen) : []),
     ...evidenceLines(report),
     ...remarkLines(report, screen),
-    ...omissionLines(report, causes, screen),
+    ...(skipped === 0 ? [] : [`Skipped ${counted(skipped, 'check')}.`]),
     ...closingLines(report, verdictSummary(report, causes), screen),
   ];
-  const { columns, isFull = false } = screen;
-  const changes = changeSections(report).filter(({ kind }) => kind !== 'unchanged' || isFull);
-  const [first, rest] = [true, false].map((leads) =>
-    changes
-      .filter(({ kind }) => (kind === 'regressions') === leads)
-      .map((one) => changeLines(one, columns, isFull)),
-  );
-  const works = report.api ? [apiOverview(report.api).flatMap((line) => wrap(line, columns))] : [];
-  const sections = [...first!, ...works, ...findingSections(shown, screen), ...rest!, ending];
+  const sections = [...findingSections(shown, screen), ...changeLists(report, screen), ending];
   return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
 }

@@ -159,7 +159,7 @@ describe('causes', () => {
         harm: 'other',
         title: 'Check failed: "mine holds"',
         seen: 'it is 3',
-        effect: 'Unknown (not measured).',
+        effect: '',
       },
     ]);
   });

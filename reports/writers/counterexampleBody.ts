@@ -59,8 +59,12 @@ export function stepRows(
     return operationRow({ ...plainOperation(operation, role, exchange), line: undefined }, true);
   });
   if (finding?.step !== undefined && !steps.some(({ role }) => role === 'offending')) {
+    const { text } = finding.step;
+    // A request that crashes its member is in the trace, but the crash shows only after it.
+    const own = steps.findLastIndex((step) => step.role === undefined && step.text.includes(text));
     const end = steps.findIndex(({ role }) => role === 'comparison');
-    rows.splice(end < 0 ? rows.length : end, 0, { role: 'culprit', text: finding.step.text });
+    if (own >= 0) rows[own] = { ...rows[own]!, role: 'culprit' };
+    else rows.splice(end < 0 ? rows.length : end, 0, { role: 'culprit', text });
   }
   return withFaults(rows, history);
 }

@@ -175,6 +175,13 @@ describe('a counterexample in the HTML report', () => {
     expect(highlighted(failure('x', 'api', { observed: '' }, example))).toEqual([]);
   });
 
+  it('marks the request that crashed a member, and does not print it again', () => {
+    const lines = ['m1: alarm -> no result'];
+    const example = { lines, steps: lines.map((text) => ({ text })) };
+    const details = { observed: '', step: { text: 'alarm' } };
+    expect(highlighted(failure('x', 'api', details, example))).toEqual(lines);
+  });
+
   it('shows each operation once, with its bar, and the fault between them', () => {
     const report = runWith(operationFailure);
     expect(textsOf(report, /<li class="(?:core|fault|culprit)">.*?<\/code>/gs)).toEqual([

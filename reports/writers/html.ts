@@ -28,10 +28,10 @@ export function writeHtml(report: RunReport): string {
   );
   // By element id. A section is undefined if the run has nothing to show in it.
   const sections = {
+    findings: findingsSection(causes, histories),
     changes: changeMarkup(changeSections(report)),
     conformance: report.api && apiSection(report.api),
     reasons: reasonsSection(properties),
-    findings: findingsSection(causes, histories),
     notes: notesSection(report),
     timeline: timelineSection(report, causes, unconfirmed),
     checks: checksSection(report, causes),

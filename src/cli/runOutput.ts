@@ -1,5 +1,5 @@
 /** Shared by the commands that test a cluster: seeds, output and exit codes. */
-import { join, relative, resolve } from 'node:path';
+import { join, relative, resolve, sep } from 'node:path';
 import {
   causeRecord,
   diagnose,
@@ -9,12 +9,12 @@ import {
   upgradeAdviceFor,
   type RunReport,
 } from '../../reports';
-import { pastable, type CliInvocation } from '../../reports/invocation';
+import { nextCommandLines } from '../../reports/diagnosis/nextCommands';
+import type { CliInvocation } from '../../reports/invocation';
 import { notifyFlags } from './notify';
 import { exitCodeOf } from '../runtime/command/exitCodes';
 import { knownFlags } from './knownOptions';
 import { earlierDefects } from './knownPlans';
-import { shellWord } from '../basics/shell';
 import { columnsOf } from '../basics/wrap';
 import { jsonFlag, type Flags, type OptionsOf } from './flags';
 import type { Task } from '../runtime/command/interrupt';
@@ -40,7 +40,7 @@ type RunOptions = OptionsOf<typeof runFlags> & {
 /** `--rows` with its alias. Not for `chaos`, where `--all` selects the scenarios. */
 export const rowsFlags = {
   '--rows': runFlags['--rows'],
-  '--all': { help: 'the same as --rows', implies: { rows: true } },
+  '--all': { implies: { rows: true } },
 } satisfies Flags;
 
 /** Returns a random seed of up to 48 bits, which is short enough to type. */
@@ -71,26 +71,32 @@ export function finishRun(
   options: RunOptions,
   task: Task,
 ): void {
-  const { json = false, rows = false } = options;
+  const { json = false } = options;
   task.progress.clear();
   // A blank line separates the result from the progress lines above it.
   if (!json) process.stderr.write('\n');
-  process.stdout.write(json ? asJson(report, directory) : renderText(report, directory, rows));
+  process.stdout.write(json ? asJson(report, directory) : renderText(report, directory, options));
   process.exitCode = exitCodeOf(overallVerdict(report.properties), task.signal.aborted);
 }
 
 /** Renders the findings; with `--rows`, in full and preceded by the table of all checks. */
-export function renderText(report: RunReport, directory: string, hasRows: boolean): string {
+export function renderText(
+  report: RunReport,
+  directory: string,
+  { rows, known }: Pick<RunOptions, 'rows' | 'known'>,
+): string {
   const colours = process.stdout.isTTY && process.env['NO_COLOR'] === undefined;
-  const screen = { colours, columns: columnsOf(process.stdout) };
+  const screen = { colours, columns: columnsOf(process.stdout), isFull: rows === true };
   const path = shortPath(directory);
-  const text = hasRows
-    ? `${renderRows(report, screen)}\n${renderDiagnosis(report, { ...screen, isFull: true })}`
-    : renderDiagnosis(report, {
-        ...screen,
-        rowsCommand: pastable(`crucible report ${shellWord(path)} --rows`),
-      });
-  return `${text}report: ${join(path, 'index.html')}\n`;
+  const next = rows ? [] : nextCommandLines(report, { directory: path, knownFile: known?.path });
+  const text = [
+    rows ? `${renderRows(report, screen)}\n` : '',
+    renderDiagnosis(report, screen),
+    next.length === 0 ? '' : `\n${next.join('\n')}\n`,
+    `report: ${join(path, 'index.html')}\n`,
+  ];
+  // Findings hold absolute paths, so that programs can use them from any directory.
+  return text.join('').replaceAll(resolve(directory) + sep, () => path + sep);
 }
 
 /** Returns a relative path inside the working directory, and an absolute one outside it. */

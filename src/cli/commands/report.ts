@@ -72,7 +72,7 @@ async function reportRuns(runs: readonly string[], options: ReportOptions): Prom
   const storedReport = await read(runs, options.out === undefined ? undefined : directory);
   const report = markKnown(storedReport, options.known);
   const paths = writeReports(report, directory);
-  print(paths, options, () => renderText(report, directory, options.rows === true));
+  print(paths, options, () => renderText(report, directory, options));
   await notify({ message: chatMessageOf(report) }, options);
   if (options.exitCode === true) process.exitCode = exitCodeOf(overallVerdict(report.properties));
 }

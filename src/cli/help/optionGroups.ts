@@ -15,7 +15,7 @@ const sharedGroups: OptionGroups = {
     '--members --runtime --etcd-flags --tls --auth --env --entrypoint',
   'Connecting to a live cluster': '--cacert --cert --key --server-name --user --password',
   'Safety on a live cluster': '--rate --allow --own',
-  Results: '--seed --out --known --update-known --earlier --blind --rows --all --html --json',
+  Results: '--seed --out --known --update-known --earlier --blind --rows --html --json',
   Notifications: '--name --webhook --report-url --metrics-file --on-finish',
 };
 
