@@ -4,7 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { writeNights, writeReports, type RunReport } from '../../reports';
+import { writeNights, type RunReport } from '../../reports';
+import * as writer from '../../reports/writeReports';
 import { sampleReport } from '../../reports/testing';
 import { notifyRunFinished, metricsOf, reportUrlOf } from './notify';
 import { runWithReport, type ReportedRunPlan } from './runWithReport';
@@ -91,15 +92,17 @@ describe('the report files of a run', () => {
   });
 
   it('are still written when the disk fills up, with the verdicts or the reason', async () => {
-    const write: typeof writeReports = (report, directory, options) => {
-      // Simulate a full disk: a report with time series fits only once `.reserve` is deleted.
-      const isReserved = existsSync(join(directory, '.reserve'));
-      if (isReserved && report.series.length > 0) throw noSpaceError();
-      return writeReports(report, directory, options);
-    };
-    const { report } = await runWithReport({ ...plan, write }, () =>
-      Promise.resolve(sampleReport()),
-    );
+    const { writeReports } = writer;
+    const full = jest
+      .spyOn(writer, 'writeReports')
+      .mockImplementation((report, directory, options) => {
+        // Simulate a full disk: a report with time series fits only once `.reserve` is deleted.
+        const isReserved = existsSync(join(directory, '.reserve'));
+        if (isReserved && report.series.length > 0) throw noSpaceError();
+        return writeReports(report, directory, options);
+      });
+    const { report } = await runWithReport(plan, () => Promise.resolve(sampleReport()));
+    full.mockRestore();
     expect(report.notes.at(-1)).toContain('ENOSPC');
     expect(JSON.parse(readLatest('result.json'))).toMatchObject({ verdict: 'fail', series: [] });
     const abortedRun = await runWithReport(plan, () => Promise.reject(noSpaceError()));

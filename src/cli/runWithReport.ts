@@ -52,8 +52,6 @@ export interface ReportedRunPlan {
   readonly progress?: { update(text: string): void };
   /** Throws if a store is unusable. It is called before the run's directory exists. */
   readonly checkTargets?: () => Promise<void>;
-  /** Replaces `writeReports` in tests. */
-  readonly write?: typeof writeReports;
 }
 
 export interface FinishedRun {
@@ -102,16 +100,16 @@ function withInterruption(report: RunReport, signal: AbortSignal | undefined): R
 }
 
 /** Writes the final report; if the disk is full, without histories and time series. */
-function writeFinal(report: RunReport, directory: string, write: typeof writeReports): RunReport {
+function writeFinal(report: RunReport, directory: string): RunReport {
   try {
-    write(report, directory, { amongRuns: true });
+    writeReports(report, directory, { amongRuns: true });
     return report;
   } catch (error) {
     if (!isDiskFull(error)) throw error;
     rmSync(join(directory, RESERVE_NAME), { force: true });
     const note = `the disk is full (${(error as Error).message}): charts and series are omitted`;
     const smallReport = { ...report, histories: [], series: [], notes: [...report.notes, note] };
-    write(smallReport, directory, { amongRuns: true });
+    writeReports(smallReport, directory, { amongRuns: true });
     return smallReport;
   } finally {
     rmSync(join(directory, RESERVE_NAME), { force: true });
@@ -149,7 +147,7 @@ export async function runWithReport(
   plan: ReportedRunPlan,
   run: (directory: string, context: RunContext) => Promise<RunReport>,
 ): Promise<FinishedRun> {
-  const { seed, shard, announcements = {}, write = writeReports } = plan;
+  const { seed, shard, announcements = {} } = plan;
   const { name: clusterName } = announcements;
   const startedAt = new Date();
   const startedMs = performance.now();
@@ -173,7 +171,7 @@ export async function runWithReport(
   if (refusal && !isAwaited(plan)) throw refusal;
   const directory = createRunDirectory(plan.runsDirectory, startedAt);
   const pending = incompleteReport(plan, command, 'the run is still in progress, or was killed');
-  write(withRunInfo(pending), directory, { amongRuns: true });
+  writeReports(withRunInfo(pending), directory, { amongRuns: true });
   writeFileSync(join(directory, RESERVE_NAME), Buffer.alloc(RESERVE_BYTES, 1));
   const onTarget = (target: TargetReport): void => {
     // Report the largest cluster started so far as the target: some tests start only one member.
@@ -181,7 +179,7 @@ export async function runWithReport(
       return;
     startedTarget = target;
     try {
-      write(withRunInfo(pending), directory, { amongRuns: true });
+      writeReports(withRunInfo(pending), directory, { amongRuns: true });
     } catch (error) {
       // Ignore a full disk: the final report has reserved space and also records the version.
       if (!isDiskFull(error)) throw error;
@@ -207,7 +205,7 @@ export async function runWithReport(
     if (!isDiskFull(error)) failure = error as Error;
   }
   maskFilesIn(directory);
-  const finalReport = writeFinal(maskedResult(withRunInfo(report)), directory, write);
+  const finalReport = writeFinal(maskedResult(withRunInfo(report)), directory);
   await notifyRunFinished(finalReport, directory, announcements);
   if (failure !== undefined) throw failure;
   return { report: finalReport, directory };

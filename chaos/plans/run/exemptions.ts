@@ -53,7 +53,7 @@ export const allowed: Readonly<Record<Source, readonly string[]>> = {
     'A revision may be compacted once it has been outdated for nine tenths of the retention',
     'The write that exceeds the quota may take effect although it gets an error',
     'While an alarm is raised, a request that would change nothing may be served or rejected',
-    'The hashes of two members are compared only if both have compacted the same revision',
+    "Two members' hashes are compared only if both give one, from the same compacted revision",
   ],
   Authentication: [
     'While authentication is on, a token may expire at any time; the client then logs in again',

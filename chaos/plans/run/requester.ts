@@ -285,10 +285,11 @@ export class Requester {
     const step = { f: 'put', key: FILLED_KEY, value: { value: '' }, padding } as const;
     for (let count = 1; count <= FILL_PUTS_MAX; count++) {
       const reply = await this.sendAlone({ step, member: members.serving[0]! }, true);
-      if (reply.type !== 'served')
-        return void scene.lines.push(
-          `${counted(count, 'put')} of ${padding} bytes; the last -> ${describeReply(reply)}`,
-        );
+      if (reply.type !== 'served') {
+        const puts = `${counted(count, 'put')} of ${padding} bytes`;
+        scene.lines.push(`${puts}; the last -> ${describeReply(reply)}`);
+        return;
+      }
       // etcd measures its database only when it commits, every 100 ms.
       if (count * padding > quotaBytes) await scene.sleep(60);
     }

@@ -175,7 +175,10 @@ export class Sender {
     // The password may change between two attempts.
     for (const password of [...passwords, passwords[0]]) {
       const outcome = await this.client.authenticate({ name, password }, { endpoint, timeoutMs });
-      if (outcome.type === 'ok') return void this.tokens.set(name, outcome.value);
+      if (outcome.type === 'ok') {
+        this.tokens.set(name, outcome.value);
+        return undefined;
+      }
       const isOff = outcome.reason
         ? outcome.reason === 'authDisabled'
         : outcome.code === 'failedPrecondition';

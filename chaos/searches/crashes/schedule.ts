@@ -136,8 +136,14 @@ export class Schedule {
   addTrace(activity: ActivityName, trace: Trace | undefined): void {
     if (this.traces.has(activity)) return;
     this.retryAtMs.set(activity, this.combinationsMs + FULL_SHARE_MS);
-    if (trace === undefined) return void this.untraced.push(activity);
-    if (trace.rejection !== undefined) return void this.rejected.set(activity, trace.rejection);
+    if (trace === undefined) {
+      this.untraced.push(activity);
+      return;
+    }
+    if (trace.rejection !== undefined) {
+      this.rejected.set(activity, trace.rejection);
+      return;
+    }
     const { methods } = this.options;
     const own = [...trace.points].filter(
       ([point]) => !this.traces.get('writes')?.points.has(point),
@@ -223,8 +229,10 @@ export class Schedule {
       this.combinationsMs += costMsOf(activity);
       this.addRecovery(visit);
       if (unvisited === undefined) return;
-      if (method === 'twice' ? visit.injected?.second : visit.injected)
-        return void visited.add(unvisited);
+      if (method === 'twice' ? visit.injected?.second : visit.injected) {
+        visited.add(unvisited);
+        return;
+      }
       misses.set(unvisited, (misses.get(unvisited) ?? 0) + 1);
       if (misses.get(unvisited)! < MISSES_MAX) queue.push(unvisited);
     };

@@ -214,8 +214,10 @@ const otherPlants: Readonly<Record<string, Plant>> = {
       proposal("globalThis.isServing ||= ['put', 'txn'].includes(command.kind);"),
       machine(
         'apply',
-        `if (wasKilled && !globalThis.isServing && ['put', 'txn'].includes(given[0].kind))
-          return void this.skip(given[1]);`,
+        `if (wasKilled && !globalThis.isServing && ['put', 'txn'].includes(given[0].kind)) {
+          this.skip(given[1]);
+          return;
+        }`,
       ),
     ),
   ),
@@ -290,7 +292,10 @@ const otherPlants: Readonly<Record<string, Plant>> = {
         ${burn('10_000')}
         setImmediate(work, left - 1);
       };
-      if (given[0].countOnly) return void work(globalThis.keyCount ** 3 / 16e10);`,
+      if (given[0].countOnly) {
+        work(globalThis.keyCount ** 3 / 16e10);
+        return;
+      }`,
     ),
   ),
   'cost-of-many-revisions': costOf(
