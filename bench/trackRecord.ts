@@ -72,7 +72,7 @@ function etcdRecord(release: Release): ReleaseRecord {
   const names = situations.filter(needsMinutes).map(({ name }) => name);
   // Spare time would go to repeats, so the budget fits just one run of each.
   const seconds = 1.1 * Math.max(...situations.map((situation) => situation.seconds));
-  const selection = ['--only=situations', `--situation=${names.join(',')}`];
+  const selection = [`--only=${names.join(',')}`];
   const budget = `--situation-seconds=${Math.ceil(seconds)}`;
   const long = verify(release, 'long', [...target, ...selection, budget]);
   return { store, version, machine, sightings: etcdSightings(version, byDefault, long) };

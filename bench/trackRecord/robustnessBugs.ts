@@ -15,7 +15,7 @@ export interface RobustnessBug {
   readonly measured?: { readonly release: string; readonly seconds: number } | 'not seen';
 }
 
-const situation = (name: string): string => `verify --only situations --situation ${name}`;
+const situation = (name: string): string => `verify --only ${name}`;
 
 export const robustnessBugs: readonly RobustnessBug[] = [
   { number: 13766, command: 'chaos crashes', measured: { release: '3.5.0', seconds: 12 } },

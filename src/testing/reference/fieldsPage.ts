@@ -11,9 +11,10 @@ import { codeList, page, table } from './markdown';
 type Field = readonly [name: string, check: FieldCheck];
 
 const fields = Object.entries({ ...responseFields, ...innerFields }).flatMap(([message, checks]) =>
-  Object.entries(checks as Record<string, FieldCheck>).map(
-    ([field, check]): Field => [`${capitalized(message)}.${field}`, check],
-  ),
+  Object.entries(checks as Record<string, FieldCheck>).map(([field, check]): Field => [
+    `${capitalized(message)}.${field}`,
+    check,
+  ]),
 );
 
 /** Lists the fields for which `textOf` returns a text, with one row for each text. */
