@@ -48,6 +48,8 @@ interface Disruption extends Action {
   readonly isRepeated?: true;
   /** The request that must have succeeded, as a history names it. */
   readonly request?: string;
+  /** Puts the cluster into the state in which the disruption takes effect. */
+  prepare?(stage: Stage): Promise<void>;
   /** Injects the disruption and heals it. `isOver` returns whether the operation has ended. */
   run(
     stage: Stage,
@@ -166,6 +168,10 @@ const disruptions = {
     isRepeated: true,
     needs: [],
     clusterOptions: shortLog,
+    // etcd keeps 5,000 entries whatever its settings, and truncates nothing before it has them.
+    prepare: async (stage) => {
+      if (!stage.isReference) await stage.write({ count: 5_200, valueBytes: 4, concurrency: 32 });
+    },
     run: async (stage, target, isOver) => {
       const members = [stage.names[(target + 1) % stage.names.length]!];
       const logStart = () => compactedIndex(stage.cluster, members[0]!);
@@ -301,6 +307,7 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
     count && (fault.isRepeated ? 1 : 1 + random.integer(count));
   let phase = cluster.capabilities.has('fileCalls') ? phaseAmong(work.calls?.phases) : 0;
   // A store may have fewer phases, or none that can be seen. Each miss leads to an earlier one.
+  await fault.prepare?.(stage);
   const pair: Pair = { stage, work, fault, target };
   for (;;) {
     const count = await overlap(pair, phase);

@@ -34,7 +34,7 @@ export class ProgressLine {
     if (now < this.nextMs) return;
     if (this.stream.isTTY === true) {
       this.nextMs = now + REWRITE_INTERVAL_MS;
-      this.rewrite([text, ...parts.map((part) => `  ${part}`)]);
+      this.rewrite([text, ...parts]);
     } else if (text !== this.lastText) {
       this.nextMs = now + this.logIntervalMs;
       this.logIntervalMs = Math.min(logIntervalsMs.last, 2 * this.logIntervalMs);
@@ -64,10 +64,10 @@ export class ProgressLine {
 
   /** The cursor cannot return to a line that has wrapped, or has scrolled off the screen. */
   private rewrite(texts: readonly string[]): void {
-    const width = columnsOf(this.stream) - 5;
-    const lines = texts.slice(0, this.stream.rows || Infinity).map((text) => {
+    const width = columnsOf(this.stream) - 7;
+    const lines = texts.slice(0, this.stream.rows || Infinity).map((text, i) => {
       const [first = '', ...rest] = wrap(escapeTerminal(withoutSecrets(text)), width);
-      return first.slice(0, width) + (rest.length > 0 ? ' ...' : '');
+      return (i === 0 ? '' : '  ') + first.slice(0, width) + (rest.length > 0 ? ' ...' : '');
     });
     this.stream.write(this.erasure + lines.join('\n'));
     this.visibleCount = lines.length;
