@@ -14,7 +14,7 @@ afterAll(() => rmSync(DIRECTORY, { recursive: true }));
 it.each([
   ['check capital-cas-refused-fail.jsonl', join(__dirname, 'check/testing/cases'), /^fail /m],
   ['simulate --seeds 1', DIRECTORY, /\n1 seed: 0 failed, 0 inconclusive\n$/],
-  ['report . --show', DIRECTORY, /^1 {2}DATA [^]*\n3 findings: .*\nreport: index.html\n$/],
+  ['report . --show', DIRECTORY, /^1 {2}DATA [^]*\n3 findings: [^]*\nreport: index.html\n$/],
 ])(
   'the output fits for: crucible %s',
   (line, cwd, expected) => {

@@ -132,9 +132,9 @@ describe('the notifications at the end of a run', () => {
     }
     const { text } = JSON.parse(bodies.join('')) as { text: string };
     expect(text).toMatch(
-      /^• No order of .*\n.*\nchaos &lt;sample&gt; on etcd 3\.4\.23: 1 finding: 1 of 3 /,
+      /^• No order of .*\nchaos &lt;sample&gt; on etcd 3\.4\.23: 1 finding: 1 of 3 /,
     );
-    expect(text.split('\n').slice(3)).toEqual(['https://ci/7']);
+    expect(text.split('\n').slice(2)).toEqual(['https://ci/7']);
     expect(readFileSync(output, 'utf8')).toBe(
       'fail: 1 of 3 checks failed, and 1 was inconclusive https://ci/7',
     );
