@@ -190,18 +190,18 @@ class Comparison {
       deadlineSeconds: this.secondsFor(stage),
       // The target's run has reported which of the stored plans are fixed.
       earlier: { ...(isTarget ? earlier : { plans: [] }), otherBuild },
-      announce: (test, results) => {
-        if (isTarget && stage === 'target') this.beginTrials(test, results);
-      },
+      announce: (test, results) =>
+        isTarget && stage === 'target' && this.beginTrials(test, results),
     }).finally(() => (this.isTesting = false));
   }
 
-  private beginTrials(test: string, results: Results): void {
+  private beginTrials(test: string, results: Results): Promise<unknown> {
     const properties = results.map((one) =>
       placeOf(one) ? one : { ...one, promise: `${test}/${one.id}` },
     );
     const marked = this.options.markKnown({ properties, target: this.builds.target.report });
     this.trials.begin('target', marked);
+    return this.trials.settled();
   }
 
   private async searchBaseline(): Promise<Results> {

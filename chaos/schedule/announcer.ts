@@ -1,7 +1,8 @@
 /** Prints each finding when it is made, so that nobody has to wait for the end of a long run. */
 import type { CheckResult } from '../../reports';
 
-export type Announce = (test: string, results: readonly CheckResult[]) => void;
+/** It may return a promise for the end of the work that these results cause. */
+export type Announce = (test: string, results: readonly CheckResult[]) => unknown;
 
 /** Returns a function that prints the findings among a test's results, each title once. */
 export function announcer(print: (line: string) => void): Announce {

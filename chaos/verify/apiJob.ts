@@ -9,7 +9,10 @@ import { makeTarget, withoutUsers } from '../targets/makeTarget';
 import { API, behavioursCheck, resultsOfTable } from '../validate/results';
 import { rowsOf } from '../validate/rows';
 import { validateFully, type Outcomes } from '../validate/validate';
+import { pause } from '../wait';
 import type { PartOptions } from './options';
+
+const TRIALS_MS_MAX = 30_000;
 
 export class ApiJob {
   table: ApiTable | undefined;
@@ -62,7 +65,10 @@ export class ApiJob {
       this.table = validated.table;
       this.outcomes = validated.outcomes;
       this.finished = resultsOfTable(validated);
-      announce(API, this.finished);
+      // The trials of a wrong row take seconds now, and minutes beside all other parts.
+      const tried = new AbortController();
+      void Promise.resolve(announce(API, this.finished)).then(() => tried.abort());
+      await pause(TRIALS_MS_MAX, AbortSignal.any([signal, tried.signal]));
     } catch (error) {
       const reason = signal.aborted
         ? stopReasonOf(signal)
