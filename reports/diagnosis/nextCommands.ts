@@ -1,6 +1,6 @@
 /** The commands that a user is most likely to want after a run. */
 import { shellWord } from '../../src/basics/shell';
-import { commandLineOf, optionValue, pastable, withOptions } from '../invocation';
+import { commandLineOf, pastable, withOptions } from '../invocation';
 import { overallVerdict, type RunReport } from '../runReport';
 import { printable } from '../terminal';
 import { diagnose } from './diagnose';
@@ -8,27 +8,23 @@ import { diagnose } from './diagnose';
 export interface RunFiles {
   readonly directory: string;
   /** The file of known failures with which the run is shown. Default none. */
-  readonly knownFile?: string | undefined;
+  readonly known?: { readonly path: string; readonly isUpdated: boolean } | undefined;
 }
 
 /** Returns each command below the line that says what it does. */
 export function nextCommandLines(
   report: RunReport,
-  { directory, knownFile }: RunFiles,
+  { directory, known }: RunFiles,
 ): readonly string[] {
   const { invocation, properties } = report;
   const show = `crucible report ${shellWord(directory)}`;
-  const [worst] = diagnose(report).filter(({ known }) => known === undefined);
+  const [worst] = diagnose(report).filter((cause) => cause.known === undefined);
   const isPassed = overallVerdict(properties) === 'ok';
   const has = (name: string): boolean =>
     invocation?.options.some(({ flag }) => flag === name) ?? false;
-  const again = (options: Readonly<Record<string, string | undefined>>): string =>
-    commandLineOf(withOptions(invocation!, { '--update-known': undefined, ...options }));
-  const isNewlyAccepted =
-    invocation !== undefined &&
-    worst === undefined &&
-    knownFile !== undefined &&
-    knownFile !== optionValue(invocation, '--known');
+  const again = (options: Readonly<Record<string, undefined>>): string =>
+    commandLineOf(withOptions(invocation!, { '--known': known?.path, ...options }));
+  const isNewlyAccepted = invocation !== undefined && worst === undefined && known?.isUpdated;
   const commands = {
     'See every check and finding in full':
       properties.some(({ verdict }) => verdict !== 'ok') && `${show} --rows`,
@@ -36,8 +32,8 @@ export function nextCommandLines(
     'Accept these findings, so that only new ones fail a run':
       worst !== undefined &&
       !report.isInterrupted &&
-      `${show} --known ${shellWord(knownFile ?? 'known.yaml')} --update-known --show`,
-    'Run again, and fail only on new findings': isNewlyAccepted && again({ '--known': knownFile }),
+      `${show} --known ${shellWord(known?.path ?? 'known.yaml')} --update-known --show`,
+    'Run again, and fail only on new findings': isNewlyAccepted && again({}),
     'Run all tests':
       isPassed &&
       !isNewlyAccepted &&

@@ -88,7 +88,7 @@ export function renderText(
   const colours = process.stdout.isTTY && process.env['NO_COLOR'] === undefined;
   const screen = { colours, columns: columnsOf(process.stdout), isFull: rows === true };
   const path = shortPath(directory);
-  const next = rows ? [] : nextCommandLines(report, { directory: path, knownFile: known?.path });
+  const next = rows ? [] : nextCommandLines(report, { directory: path, known });
   const text = [
     rows ? `${renderRows(report, screen)}\n` : '',
     renderDiagnosis(report, screen),
