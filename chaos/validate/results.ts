@@ -37,7 +37,8 @@ export function failureOfRow(
 ): ProvenFinding | undefined {
   const { area, title, category, source } = row;
   const { result, how = '', incident, isUnproven, lines = [] } = outcome;
-  if (incident !== undefined) return incident;
+  // With its row, a comparison can repeat a crash without the rest of the table.
+  if (incident !== undefined) return { ...incident, finding: { ...incident.finding, row: title } };
   if (isUnproven || !isFailedRow({ ...row, result }, profile)) return undefined;
   const unserved = result === 'unsupported' ? kinds.rejected : kinds.broken;
   const kind = result === 'wrong' ? { ...kinds.wrongResponse, category } : unserved;
