@@ -4,7 +4,15 @@
  *
  * Checks read a log as the store wrote it. Its secrets are masked only when its cluster is removed.
  */
-import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  readSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 
 import { MIB } from '../../src/basics/sizes';
 import { maskFile } from '../../src/runtime/secretFiles';
@@ -105,6 +113,18 @@ export function unmaskedTail(file: string, bytesMax = REASON_BYTES): string {
 /** Returns the last panic in a log as the store wrote it, even if its cluster has been removed. */
 export function panicInLog(file: string): Panic {
   return maskedPanics.get(file) ?? panicOf(unmaskedTail(file));
+}
+
+/** Returns a function that finds a panic only in what a log gains from now on. */
+export function watchForPanic(file: string): () => Panic {
+  const sizeOf = (): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  const before = sizeOf();
+  return () => {
+    // A log that was cut meanwhile has no earlier text near its end.
+    const gained = sizeOf() < before ? Infinity : sizeOf() - before;
+    // One more byte holds the end of the previous line, so that the first new one counts as whole.
+    return panicOf(unmaskedTail(file, Math.min(REASON_BYTES, gained + 1)));
+  };
 }
 
 /** Masks the secrets in the log of a process that will not run again. */

@@ -5,7 +5,8 @@ import { crashOf, crashSignature, describeCrash } from '../../checks/crash';
 import type { Correct } from '../../reproduce/correct';
 import type { ProvenFinding } from '../../stage';
 import type { RunningCluster, UnexpectedExit } from '../../target';
-import { panicInLog, unmaskedTail } from '../../targets/logFiles';
+import type { Panic } from '../../targets/exitReason';
+import { unmaskedTail } from '../../targets/logFiles';
 import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
 import type { Symptom } from '../format/symptoms';
@@ -73,9 +74,8 @@ export function failureOfCrash(crash: Crash): Failure {
   };
 }
 
-/** Looks for a runtime error in the log of a member that exited while it started or stopped. */
-export function failureInLog(process: string, logFile: string, exit: string): Failure | undefined {
-  const panic = panicInLog(logFile);
+/** Returns a failure if a member has exited with a runtime error while it started or stopped. */
+export function failureOfPanic(process: string, panic: Panic, exit: string): Failure | undefined {
   // Any other panic may be the store's way to reject its flags, or to give up.
   const isRuntimeError = /^(?:fatal error|panic: (?:runtime error|.* closed channel))/;
   if (!isRuntimeError.test(panic.reason ?? '')) return undefined;

@@ -7,6 +7,7 @@ import { ROOT } from '../../../src/kubernetes';
 import { clientOf } from '../../storeClient';
 import { hasResponse } from '../../stage';
 import { TargetError, type RunningCluster } from '../../target';
+import { panicInLog } from '../../targets/logFiles';
 import { tryListDirectory } from '../../targets/systemFiles';
 import { settleAll } from '../../wait';
 import { limitsOf, SECRET_FILE } from '../format/flags';
@@ -14,7 +15,7 @@ import type { Plan } from '../format/plan';
 import { describeCluster, featuresOfCluster } from '../format/traits';
 import { LedgerGround, type ClusterUse, type LedgerOptions } from '../ledger/ledgerGround';
 import { keepLogs, noCounts, type CaseResult } from './caseResult';
-import { failureInLog } from './failure';
+import { failureOfPanic } from './failure';
 import { allowsReuse, clusterOptionsFor, transferMsOf } from './needs';
 import { Pool } from './pool';
 import { runCase, type CaseOptions } from './runCase';
@@ -185,7 +186,9 @@ function failedStart({ cluster }: Plan, error: Error, logDirectory: string): Cas
   const [failure] = tryListDirectory(logDirectory)
     .filter((file) => file.endsWith('.log'))
     .flatMap(
-      (file) => failureInLog(parse(file).name, join(logDirectory, file), 'at its start') ?? [],
+      (file) =>
+        failureOfPanic(parse(file).name, panicInLog(join(logDirectory, file)), 'at its start') ??
+        [],
     );
   return {
     ...(failure ? { failure } : { doubt: error.message.split('\n', 1)[0]! }),

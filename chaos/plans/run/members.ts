@@ -6,13 +6,14 @@ import { update } from '../../../src/kubernetes/requests';
 import type { BuiltState } from '../../../src/disk/crashState';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
+import { watchForPanic } from '../../targets/logFiles';
 import { pollUntil } from '../../wait';
 import { injectLasting } from '../faults/inject';
 import type { LastingFault } from '../faults/shapes';
 import { kinds } from '../format/kinds';
 import type { FaultName, MemberChoice } from '../format/plan';
 import type { Role } from '../format/symptoms';
-import { CaseFailure, failureInLog } from './failure';
+import { CaseFailure, failureOfPanic } from './failure';
 import type { Scene } from './scene';
 
 /** A write that changes nothing, but adds an entry to the log of any store. */
@@ -135,13 +136,18 @@ export class Members {
 
   private async stop(members: readonly number[]): Promise<void> {
     const { cluster, names } = this.scene;
+    // A member may have exited earlier as its plan allows, for example on a damaged file.
+    const logs = members.map((member) => {
+      const name = names[member]!;
+      return { name, newPanic: watchForPanic(cluster.log(name) ?? '') };
+    });
     // The cluster gets a longer limit, so that its SIGKILL cannot pass for a graceful exit.
     const stopping = this.forEach(members, (name) => cluster.stop(name, 2 * STOP_MS));
     let hasExited = false;
     void Promise.allSettled([stopping]).then(() => (hasExited = true));
     if (await pollUntil(() => hasExited, { limitMs: STOP_MS, intervalMs: 10 })) await stopping;
-    for (const name of members.map((member) => names[member]!)) {
-      const failure = failureInLog(name, cluster.log(name) ?? '', 'during a graceful stop');
+    for (const { name, newPanic } of logs) {
+      const failure = failureOfPanic(name, newPanic(), 'during a graceful stop');
       if (failure !== undefined) throw new CaseFailure(failure);
     }
     if (hasExited) return;
