@@ -1,6 +1,6 @@
 /**
  * Takes the README's screenshot: `npm run bench -- screenshot RUN_DIR [FILE]`. RUN_DIR is a stored
- * run of `crucible verify --target etcd` on etcd 3.4.23; FILE defaults to docs/images/report.png.
+ * run of `crucible verify etcd --quick` on etcd 3.7.5; FILE defaults to docs/images/report.png.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
