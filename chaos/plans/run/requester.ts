@@ -39,6 +39,8 @@ interface Sent extends Exchange, Addressed {
   readonly actual: Reply;
   /** Whether the machine was busy meanwhile, so that a timeout proves nothing. */
   readonly wasBusy: boolean;
+  /** The part of its duration in which the machine was not busy. */
+  readonly responsiveMs: number;
 }
 
 /** The timeout at a member that cannot be expected to respond. */
@@ -226,8 +228,8 @@ export class Requester {
   }
 
   /** A member may lose a request in an election, but not while the same leader goes on. */
-  private async hasHung({ actual, startMs, endMs, wasBusy }: Sent): Promise<boolean> {
-    if (isAnswer(actual) || wasBusy || endMs - startMs < 2 * REQUEST_MS) return false;
+  private async hasHung({ actual, responsiveMs }: Sent): Promise<boolean> {
+    if (isAnswer(actual) || responsiveMs < 2 * REQUEST_MS) return false;
     const { sender } = this.scene;
     const { term } = sender;
     await this.settle();
@@ -354,6 +356,7 @@ export class Requester {
       startMs,
       endMs: performance.now(),
       wasBusy: time.wasBusy,
+      responsiveMs: time.elapsedMs,
     };
   }
 

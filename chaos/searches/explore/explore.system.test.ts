@@ -362,7 +362,7 @@ it.concurrent.each<[RegExp, number, Plan['steps'], PlantedDefect]>([
     applying("if (command.kind === 'leaseRevoke' && command.id === 1000001n) command.id = 7n;"),
   ],
 ])('a planted defect fails a plan with the symptom %s', async (symptom, members, steps, defect) => {
-  const { failure, doubt } = await run({ cluster: { members }, steps }, plantedWith(defect), 8_000);
+  const { failure, doubt } = await run({ cluster: { members }, steps }, plantedWith(defect));
   expect(failure?.symptom ?? doubt).toMatch(symptom);
 });
 
