@@ -1,5 +1,4 @@
 /** `crucible replay`: reruns the plan of a failure on a cluster, the simulator or a Go node. */
-import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
 import { EXPLORE } from '../../../chaos';
@@ -8,6 +7,7 @@ import { exitCodes } from '../../runtime/command/exitCodes';
 import { positiveInteger } from '../numbers';
 import { outputClosed } from '../../runtime/command/brokenPipe';
 import { orUsageError, UsageError } from '../../runtime/command/usageError';
+import { readText } from '../../runtime/textFile';
 import { renderRunLog, describeFailure, loadFailure } from '../../simulator/sweep/failure';
 import { bugProbability, describeProbability } from '../../simulator/sweep/bugProbability';
 import { judgeHistory } from '../../simulator/sweep/judge';
@@ -95,7 +95,7 @@ async function replay(
 
 /** Only looks for the format, so that the reader of that format can explain a damaged file. */
 function isSimulatorFailure(path: string): boolean {
-  const text = orUsageError(path, () => readFileSync(path, 'utf8'));
+  const text = orUsageError(path, () => readText(path));
   if (text.includes('"format"')) return /"format"\s*:\s*"crucible-failure"/.test(text);
   throw new UsageError(`${path} is not a plan or a replay.json. A Go node's plan needs --node`);
 }
