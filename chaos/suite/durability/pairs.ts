@@ -306,9 +306,9 @@ async function runPair(stage: Stage, work: LongOperation, fault: Disruption): Pr
   const phaseAmong = (count = 0): number =>
     count && (fault.isRepeated ? 1 : 1 + random.integer(count));
   let phase = cluster.capabilities.has('fileCalls') ? phaseAmong(work.calls?.phases) : 0;
-  // A store may have fewer phases, or none that can be seen. Each miss leads to an earlier one.
   await fault.prepare?.(stage);
   const pair: Pair = { stage, work, fault, target };
+  // A store may have fewer phases, or none that can be seen. Each miss leads to an earlier one.
   for (;;) {
     const count = await overlap(pair, phase);
     if (count === undefined) break;
