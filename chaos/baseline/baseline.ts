@@ -73,6 +73,7 @@ export async function openBaseline(choice: TargetChoice, options: BuildOptions):
 export async function runWithBaseline(options: BaselineOptions): Promise<RunReport> {
   const { targets, directory, signal, earlier, deadlineSeconds, profile } = options;
   const endMs = performance.now() + (deadlineSeconds ?? Infinity) * 1_000;
+  const isUnchanged = options.sinceAccepted?.length === 0;
   const runAlone = (): Promise<RunReport> =>
     options.runTests({
       side: 'target',
@@ -80,9 +81,9 @@ export async function runWithBaseline(options: BaselineOptions): Promise<RunRepo
       directory,
       signal,
       deadlineSeconds,
-      earlier,
+      earlier: { ...earlier, isUnchanged },
     });
-  if (options.sinceAccepted?.length === 0) {
+  if (isUnchanged) {
     const report = await runAlone();
     return comparedWithItself({ ...report, properties: options.markKnown(report) });
   }

@@ -56,6 +56,8 @@ export interface EarlierDefects {
   readonly isBlind?: boolean | undefined;
   /** The build that is asked about each failure. Default none. */
   readonly otherBuild?: ComparedBuild | undefined;
+  /** Whether this is the accepted build, in which only a severe defect fails. Default false. */
+  readonly isUnchanged?: boolean | undefined;
   readonly onReplays?: (replays: readonly Replay[]) => void;
 }
 

@@ -2,6 +2,8 @@
 import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../../models';
+import { isSevere } from '../../../models/check';
+import type { EarlierDefects } from '../../stage/test';
 import type { Plan } from '../format/plan';
 import { planText, writePlan } from '../format/planFile';
 import type { Failure } from '../run/failure';
@@ -15,6 +17,8 @@ import { hasTriggerOf, isIdentical, mayBeFormOf } from './sameness';
 import type { StoredDefect } from './stored';
 
 export interface RegisterOptions {
+  /** The defects that the run knows from the start. Default none. */
+  readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted' | 'isUnchanged'> | undefined;
   /** Names a defect as its search does. */
   readonly findingOf: (defect: Defect) => Finding;
   readonly onDefect?: (defect: Defect) => void;
@@ -145,7 +149,9 @@ export class Register {
     const reason =
       `a failure ${why}: ${failure.actual}; expected: ${failure.expected}. ` +
       `Its plan is ${savedPlan(found, source)}`;
-    this.pending.push({ ...found, reason });
+    // However a mild failure of the accepted build were decided, it would not fail the run.
+    if (!this.options.earlier?.isUnchanged || isSevere({ ...failure, ...failure.kind }))
+      this.pending.push({ ...found, reason });
     return reason;
   }
 

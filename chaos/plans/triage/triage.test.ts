@@ -57,11 +57,12 @@ interface Setting extends Partial<SearchOptions> {
   /** The run is stopped after this many runs of plans. */
   readonly runsMax?: number;
   readonly isGiven?: boolean;
+  readonly isUnchanged?: boolean;
 }
 
 /** Runs one case, and accepts the findings of an earlier run as known.yaml would. */
 async function job(store: Runner, steps: readonly Step[], setting: Setting = {}) {
-  const { accepted = [], runsMax = Infinity, isGiven, ...options } = setting;
+  const { accepted = [], runsMax = Infinity, isGiven, isUnchanged, ...options } = setting;
   const stop = new AbortController();
   const plans: Plan[] = [];
   const run: Runner['run'] = async (plan, runOptions) => {
@@ -73,7 +74,7 @@ async function job(store: Runner, steps: readonly Step[], setting: Setting = {})
   const search = new Search({
     findingOf: findingOfDefect,
     ground: { run },
-    earlier: { plans: plansOfRun({ properties: accepted }) },
+    earlier: { plans: plansOfRun({ properties: accepted }), isUnchanged },
     replaysStored: !isGiven,
     choose: () => ({ plan }),
     cases: 1,
@@ -361,6 +362,18 @@ describe('a timeout', () => {
     expect((await job({ run }, [read])).verdict).toBe('unknown');
   });
 });
+
+it.each([
+  ['a wrong response of a new build', 'unknown', wrong, false],
+  ['a wrong response of the accepted build', 'ok', wrong, true],
+  ['a loss in the accepted build', 'unknown', lost, true],
+])(
+  'if the deadline leaves open %s, the verdict is %s',
+  async (_, expected, failure, isUnchanged) => {
+    const store = storeWith([hasLimit, { ...failure, needsRepeat: true }]);
+    expect((await job(store, [read], { runsMax: 1, isUnchanged })).verdict).toBe(expected);
+  },
+);
 
 it('an exit long after the steps of an accepted one needs a full experiment', async () => {
   const exit = {

@@ -8,7 +8,6 @@
 import { join } from 'node:path';
 
 import { rankOf } from '../../../models/check';
-import type { EarlierDefects } from '../../stage/test';
 import { beside } from '../../quiet';
 import type { Plan } from '../format/plan';
 import type { CaseResult } from '../run/caseResult';
@@ -30,8 +29,6 @@ import { storedDefectsOf, type StoredDefect } from './stored';
 
 export interface TriageOptions
   extends ShrinkLimits, RegisterOptions, Pick<RunsOptions, 'ground' | 'mayReuse' | 'signal'> {
-  /** The defects that the run knows from the start. Default none. */
-  readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted'> | undefined;
   /** The build with which this one is compared. Default none. */
   readonly otherBuild?: OtherBuild | undefined;
   /** Default: the cases run on `ground`, like all other plans. */
