@@ -208,7 +208,7 @@ describe('the reproduce command', () => {
 
   it.each([
     ['verify', [], '--step', 'kill,lag', 'kill/durable', 'verify --quick --only kill'],
-    ['chaos', ['kill', 'lag'], '--short', undefined, 'lag/durable', 'chaos lag --quick'],
+    ['chaos', ['kill', 'lag'], '--short', undefined, 'lag/durable', 'chaos lag --short'],
     ['chaos', ['explore'], '--plan', 'plan.json', 'explore/alive', 'replay plan.json'],
   ])('respells a synonym of a stored run: %s %s %s', (name, operands, flag, value, id, command) => {
     const options = [{ flag, ...(value && { value }) }];

@@ -13,7 +13,7 @@ function testsOf(part: string, property: PropertyResult): string {
 }
 
 const selectingFlags = ['--only', '--workload', '--situation', '--situation-seconds'];
-const quickFlags = ['--quick', '--short', '--step'];
+const quickFlags = ['--quick', '--step'];
 
 /** The flags of `verify` that also describe the store for `chaos`. */
 const storeFlags = ['--target', '--runtime', '--etcd-flags', '--tls', '--env', '--entrypoint'];

@@ -24,6 +24,7 @@ const SHORT_SECONDS = 20;
 interface ScenarioOptions extends Pick<RunSettings, 'seed' | 'point' | 'disk'> {
   readonly selected: readonly Scenario[];
   readonly profile: ProfileName;
+  readonly quick?: boolean;
   readonly short?: boolean;
   readonly members?: number;
   readonly plan?: string;
@@ -44,14 +45,14 @@ export async function runScenarios(run: TestRun, options: ScenarioOptions): Prom
   );
   const timedSeconds = Math.min(
     TIMED_MINUTES * 60,
-    only || options.short ? SHORT_SECONDS * scenarios.length : Infinity,
+    only || options.quick ? SHORT_SECONDS * scenarios.length : Infinity,
   );
   const results = await runScenarioList({
     scenarios,
     seed,
     seconds: deadlineSeconds === undefined ? timedSeconds : 0,
     deadlineSeconds,
-    isShort: options.short === true,
+    isShort: options.quick === true || options.short === true,
     profile,
     memberCount: options.members,
     point,

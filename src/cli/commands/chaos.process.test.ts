@@ -35,6 +35,7 @@ it.each([
   ['verify --only kill --clients 3', '--clients does not apply to scenarios'],
   [`replay ${CLUSTER_PLAN} --log`, '--log does not apply to the plan of a cluster'],
   [`replay ${CLUSTER_PLAN} etcd:./missing`, './missing'],
+  ['replay missing.json', 'missing.json: no such file'],
   [`replay ${GO_PLAN}`, "A Go node's plan needs --node"],
   [`replay ${GO_PLAN} --node docs/go/etcd --tls`, '--tls does not apply to a Go node'],
 ])('crucible %s is rejected before anything starts', (line, message) => {

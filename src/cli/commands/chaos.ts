@@ -84,7 +84,8 @@ const flags = {
   '--all': 'run all scenarios',
   '--only <names>': 'scenarios to run, as an alternative to the arguments',
   '--quick': 'write less data and shorten the waits, but run the same checks',
-  '--short': { implies: { quick: true } },
+  // Unlike `--quick`, this leaves the timed scenarios their usual time.
+  '--short': {},
   '--plan <file>': {},
   '--point <name>': 'repeat the attempt that a finding names, until it fails again',
   '--disk <states>': {
@@ -150,7 +151,6 @@ export async function runChaos(
   if (options.disk && !names.includes('crashes') && !names.includes('power'))
     print('--disk applies only to crashes and power.');
   const title = names.length === 1 ? `chaos ${names[0]}` : 'chaos';
-  const short = options.quick === true;
   const checkTargets = (): Promise<void> => checkBinaries(wanted, baseline?.target, task);
   const plan = {
     ...planOf(options, invocation, task),
@@ -168,14 +168,14 @@ export async function runChaos(
       target: choice,
       baseline: baseline && { ...baseline, target: { ...baseline.target, ...runtime } },
       profile: options.profile,
-      planCount: planCounts[options.quick ? 'short' : 'usual'],
+      planCount: planCounts[options.quick || options.short ? 'short' : 'usual'],
       planFile: options.plan,
       diff: options.diff,
       hasLongTests: selected.some(({ tests }) => !hasTag(tests[0]!, 'timed')),
       directory,
       earlier: context.earlier,
       runTests: (tests) =>
-        runScenarios(tests, { ...options, short, seed: plan.seed, selected, context, progress }),
+        runScenarios(tests, { ...options, seed: plan.seed, selected, context, progress }),
     });
     return { ...report, notes: [...notes, ...report.notes], ...(caveat && { caveat }) };
   });

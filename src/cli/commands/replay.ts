@@ -1,4 +1,5 @@
 /** `crucible replay`: reruns the plan of a failure on a cluster, the simulator or a Go node. */
+import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
 import { EXPLORE } from '../../../chaos';
@@ -95,6 +96,7 @@ async function replay(
 
 /** Only looks for the format, so that the reader of that format can explain a damaged file. */
 function isSimulatorFailure(path: string): boolean {
+  if (!existsSync(path)) throw new UsageError(`${path}: no such file`);
   const text = orUsageError(path, () => readText(path));
   if (text.includes('"format"')) return /"format"\s*:\s*"crucible-failure"/.test(text);
   throw new UsageError(`${path} is not a plan or a replay.json. A Go node's plan needs --node`);
