@@ -68,10 +68,17 @@ async function runAll(
 }
 
 /** Runs the tests with a scheduler whose deadline is reached when `reachDeadline` is called. */
-async function runToDeadline(tests: (reach: () => void) => Situation[], stub: StubOptions = {}) {
+async function runToDeadline(
+  tests: (reach: () => void) => Situation[],
+  stub: StubOptions = {},
+  overrides: Partial<SituationsOptions> = {},
+) {
   const scheduler = new Scheduler();
   const reach = () => void jest.spyOn(scheduler, 'secondsLeft', 'get').mockReturnValue(0);
-  const jobs = new SituationJobs(scheduler, optionsOf(tests(reach), stub, { seconds: undefined }));
+  const jobs = new SituationJobs(
+    scheduler,
+    optionsOf(tests(reach), stub, { seconds: undefined, ...overrides }),
+  );
   await scheduler.run();
   return jobs.outcome();
 }
@@ -357,6 +364,20 @@ describe('tests that do not fit the time budget', () => {
     const advancing = jest.advanceTimersByTimeAsync(20_000).then(() => jest.useRealTimers());
     const [{ results }] = await Promise.all([running, advancing]);
     expect(results.map(({ id }) => id)).toEqual(['situations/left-out']);
+  });
+
+  it.each([
+    ['include', 'saw nothing', noVerdict('busy'), 'situations/left-out'],
+    ['exclude', 'saw a timeout', unconfirmedVerdict('no event'), 'situations/one'],
+  ])('%s a compared test that %s, and had no time for a retry', async (_, __, judgement, id) => {
+    const earlier = { plans: [], otherBuild: {} as never };
+    let reachDeadline!: () => void;
+    const tests = [situation(() => Promise.resolve(judgement))];
+    const stub = { onDispose: () => reachDeadline() };
+    const { results } = await runToDeadline((reach) => ((reachDeadline = reach), tests), stub, {
+      earlier,
+    });
+    expect(results.map((result) => result.id)).toEqual([id]);
   });
 
   it('exclude a test that had failed in time, but was still closing its cluster', async () => {

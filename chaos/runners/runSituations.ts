@@ -19,6 +19,7 @@ import { checkOf, needsMinutes, type Situation } from './situation';
 import {
   hasFailed,
   hasPassed,
+  hasSeenNothing,
   isInconclusive,
   isSuspicious,
   situationResults,
@@ -115,12 +116,14 @@ export class SituationJobs {
     const reason = this.brokenReason ?? this.scheduler.leftOutReason;
     const isRequired = (test: Situation): boolean =>
       options.areNamed === true || (hasTag(test, 'search') && !this.budget);
+    const hasRun = (test: Situation): boolean =>
+      history.has(test) && (isRequired(test) || !this.lacksRetry(test));
     const results = options.situations.flatMap((test) => {
-      if (history.has(test)) return this.resultsOf(test);
+      if (hasRun(test)) return this.resultsOf(test);
       const notRun = [{ what: test.name, reason }];
       return isRequired(test) ? [{ ...inconclusive(checkOf(test), {}, reason), notRun }] : [];
     });
-    const notRun = options.situations.filter((one) => !history.has(one) && !isRequired(one));
+    const notRun = options.situations.filter((one) => !hasRun(one) && !isRequired(one));
     const notes = unprovenNotes(results);
     if (notRun.length === 0) return { results, notes };
     const isForTime = this.brokenReason === undefined && options.signal?.aborted !== true;
@@ -135,6 +138,12 @@ export class SituationJobs {
       results: [...results, leftOutResult(notRun, reasonOf, supported)],
       notes: [...notes, ...(isForTime ? leftOutNotes(supported) : [])],
     };
+  }
+
+  /** A comparison learns no more from runs that saw nothing than from a test that never started. */
+  private lacksRetry(test: Situation): boolean {
+    const runs = this.history.get(test)!;
+    return this.isCompared && runs.length < INCONCLUSIVE_TRIES && runs.every(hasSeenNothing);
   }
 
   /** A run must not pass without a test that the user has named. */

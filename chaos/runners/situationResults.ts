@@ -33,6 +33,11 @@ export function isInconclusive(run: SituationRun): boolean {
   return run.judgement.verdict === 'unknown' && !hasFailed(run) && !run.isInterrupted;
 }
 
+/** Whether a run ended without a verdict, and without any sign of a defect. */
+export function hasSeenNothing(run: SituationRun): boolean {
+  return isInconclusive(run) && !isSuspicious(run) && !run.failedToStart;
+}
+
 export function situationResults(
   situation: Situation,
   runs: readonly SituationRun[],
