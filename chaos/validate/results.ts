@@ -35,11 +35,17 @@ export function failureOfRow(
   outcome: Outcome,
   profile: ProfileName,
 ): ProvenFinding | undefined {
-  const { area, title, category, source } = row;
-  const { result, how = '', incident, isUnproven, lines = [] } = outcome;
+  const { result, incident, isUnproven } = outcome;
   // With its row, a comparison can repeat a crash without the rest of the table.
-  if (incident !== undefined) return { ...incident, finding: { ...incident.finding, row: title } };
+  if (incident !== undefined)
+    return { ...incident, finding: { ...incident.finding, row: row.title } };
   if (isUnproven || !isFailedRow({ ...row, result }, profile)) return undefined;
+  return findingOfRow(row, outcome, profile);
+}
+
+function findingOfRow(row: Row, outcome: Outcome, profile: ProfileName): ProvenFinding {
+  const { area, title, category, source } = row;
+  const { result, how = '', lines = [] } = outcome;
   const unserved = result === 'unsupported' ? kinds.rejected : kinds.broken;
   const kind = result === 'wrong' ? { ...kinds.wrongResponse, category } : unserved;
   const finding = findingOf(kind, {
@@ -53,7 +59,17 @@ export function failureOfRow(
   return { finding, lines };
 }
 
-export function resultsOfTable({ table, outcomes, incidents }: Validated): readonly CheckResult[] {
+/** Its signature differs from that of a wrong response, which the other build may give. */
+function failureOfLostRow(row: Row, outcome: Outcome, profile: ProfileName): ProvenFinding {
+  const { finding, lines } = findingOfRow(row, outcome, profile);
+  return { finding: { ...finding, signature: `${finding.signature}:unsupported` }, lines };
+}
+
+/** A store may reject a row as unsupported, unless the row is `lost`: another build serves it. */
+export function resultsOfTable(
+  { table, outcomes, incidents }: Validated,
+  lost: readonly Row[] = [],
+): readonly CheckResult[] {
   const { findings, profile, stopReason } = table;
   const evidence = {
     counts: { behaviours: findings.filter(({ result }) => result === 'works').length },
@@ -61,6 +77,7 @@ export function resultsOfTable({ table, outcomes, incidents }: Validated): reado
   const all = [
     ...incidents,
     ...[...outcomes].flatMap((one) => failureOfRow(...one, profile) ?? []),
+    ...lost.map((row) => failureOfLostRow(row, outcomes.get(row)!, profile)),
   ];
   const distinct = [...groupBy(all, ({ finding }) => finding.signature).values()];
   const results = distinct.map(([first], i) => {

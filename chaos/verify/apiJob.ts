@@ -5,10 +5,15 @@ import { inconclusive, type ApiTable, type CheckResult } from '../../reports';
 import type { Slot } from '../schedule/job';
 import type { Scheduler } from '../schedule/scheduler';
 import { stopReasonOf } from '../stage';
-import { makeTarget, withoutUsers } from '../targets/makeTarget';
-import { API, behavioursCheck, resultsOfTable } from '../validate/results';
-import { rowsOf } from '../validate/rows';
-import { validateFully, type Outcomes } from '../validate/validate';
+import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
+import { API, behavioursCheck, failureOfRow, resultsOfTable } from '../validate/results';
+import { rowsOf, type Row } from '../validate/rows';
+import {
+  validateFully,
+  type Outcomes,
+  type Validated,
+  type ValidateOptions,
+} from '../validate/validate';
 import { pause } from '../wait';
 import type { PartOptions } from './options';
 
@@ -47,24 +52,18 @@ export class ApiJob {
 
   private async run({ signal, report }: Slot): Promise<void> {
     const { profile = 'etcd', target, onTarget, announce } = this.options;
-    const directory = join(this.options.directory, API);
     // A cluster that the run did not start keeps its members, users and past for the other parts.
     const safe = rowsOf(profile).filter(({ needs }) => target.kind !== 'endpoints' || !needs);
     const named = safe.filter(({ title }) => this.options.rows?.includes(title) ?? true);
     const rows = named.some(({ isSummary }) => isSummary) ? safe : named;
     try {
-      const validated = await validateFully({
-        cluster: await makeTarget(withoutUsers(target), directory, { memberCount: 1 }, signal),
-        profile,
-        only: rows.map(({ what }) => what),
-        directory,
-        signal,
+      const validated = await this.validate(target, rows, API, signal, {
         onTarget,
         onProgress: (done, total) => report(`${API}: ${done} of ${total} rows`, done / total),
       });
       this.table = validated.table;
       this.outcomes = validated.outcomes;
-      this.finished = resultsOfTable(validated);
+      this.finished = resultsOfTable(validated, await this.lostRows(validated, signal));
       // The trials of a wrong row take seconds now, and minutes beside all other parts.
       const tried = new AbortController();
       void Promise.resolve(announce(API, this.finished)).then(() => tried.abort());
@@ -75,5 +74,33 @@ export class ApiJob {
         : (error as Error).message.split('\n', 1)[0]!;
       this.finished = [inconclusive(behavioursCheck, {}, reason)];
     }
+  }
+
+  /** The other parts leave out what a store rejects, so only the table can notice such a loss. */
+  private async lostRows({ outcomes }: Validated, signal: AbortSignal): Promise<readonly Row[]> {
+    const { profile = 'etcd', earlier, isRerun } = this.options;
+    const rejected = [...outcomes]
+      .filter(([row, one]) => one.result === 'unsupported' && !failureOfRow(row, one, profile))
+      .map(([row]) => row);
+    if (isRerun) return rejected;
+    if (earlier?.otherBuild === undefined || rejected.length === 0) return [];
+    const { choice, side } = earlier.otherBuild;
+    const { table } = await this.validate(choice, rejected, join(API, side), signal);
+    const served = table.findings.filter(({ result }) => ['works', 'differs'].includes(result));
+    return rejected.filter((row) => served.some(({ what }) => what === row.what));
+  }
+
+  private async validate(
+    target: TargetChoice,
+    rows: readonly Row[],
+    folder: string,
+    signal: AbortSignal,
+    listeners?: Pick<ValidateOptions, 'onTarget' | 'onProgress'>,
+  ): Promise<Validated> {
+    const { profile = 'etcd' } = this.options;
+    const directory = join(this.options.directory, folder);
+    const cluster = await makeTarget(withoutUsers(target), directory, { memberCount: 1 }, signal);
+    const only = rows.map(({ what }) => what);
+    return validateFully({ cluster, profile, only, directory, signal, ...listeners });
   }
 }

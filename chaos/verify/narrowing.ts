@@ -17,7 +17,7 @@ export function narrowed(
   const titles = failures.flatMap(({ finding }) => finding?.row ?? []);
   const rows = titles.length === failures.length ? titles : undefined;
   if (options.isQuick)
-    return { ...options, rows, steps: (options.steps ?? quickSteps).filter(has) };
+    return { ...options, rows, isRerun: true, steps: (options.steps ?? quickSteps).filter(has) };
   const rules = failures.map((failure) => splitCheckName(checkNameOf(failure)).rule);
   const scripts = situations.map(({ name }) => name).filter((name) => rules.includes(name));
   const { amounts } = options;
@@ -26,6 +26,7 @@ export function narrowed(
   return {
     ...options,
     rows,
+    isRerun: true,
     hasTable: places.includes(API) || places.includes('requests'),
     workloads: options.workloads.filter(has),
     situations: scripts,

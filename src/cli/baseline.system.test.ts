@@ -104,6 +104,20 @@ describeWithEtcd('a comparison with a baseline', () => {
     });
   }, 600_000);
 
+  it('in verify fails on the rows that only the target rejects as unsupported', () => {
+    const verify = (baseline: string) =>
+      crucible(`verify ${broken} --only api --cases 1 --out runs --json --baseline ${baseline}`);
+    const { status, stdout } = verify(good);
+    expect(status).toBe(1);
+    expect((JSON.parse(stdout) as RunReport).baseline!.findings).toContainEqual(
+      expect.objectContaining({
+        title: 'Transactions: "nested transactions" is rejected as unsupported',
+        outcome: 'regression',
+      }),
+    );
+    expect(verify(broken).status).toBe(0);
+  }, 600_000);
+
   it('in validate has the rows that got worse as its regressions', async () => {
     const etcd = (name: string) =>
       ({ kind: 'etcd', runtime: 'process', binary: join(DIRECTORY, name) }) as const;
