@@ -5,13 +5,11 @@ import { join } from 'node:path';
 import { getOrInsert } from '../../models/lookups';
 import type { Cluster, RunningCluster } from '../target';
 import { afterStart, withOverrides } from '../targets/clusterStart';
-import { changedBlocks, type Diff } from './diff';
 import { GoCounters } from './goCounters';
 
 export interface Collection {
   /** Each process writes the lines of a profile to its own file in this folder. */
   readonly folder: string;
-  readonly diff: Diff;
 }
 
 /** A member's counters end with its process, so it is sampled more often while it stops. */
@@ -19,26 +17,18 @@ const intervalsMs = { usual: 2_000, stopping: 10 };
 
 class Collector {
   private readonly reached = new Set<string>();
-  private readonly changed = new Set<string>();
-  private readonly counters = new GoCounters((blocks) => {
-    this.append(blocks, 0);
-    for (const lines of changedBlocks(this.collection.diff, blocks).values())
-      for (const block of [...lines.values()].flat()) this.changed.add(block);
-  });
+  private readonly counters = new GoCounters((blocks) => this.append(blocks, 0));
 
   constructor(private readonly collection: Collection) {}
 
-  /** Returns the changed blocks that a process has reached. */
-  sample(pid: number): readonly string[] {
+  sample(pid: number): void {
     try {
       const blocks = this.counters.reachedIn(pid);
       const fresh = blocks.filter((block) => !this.reached.has(block));
       this.append(fresh, 1);
       for (const block of fresh) this.reached.add(block);
-      return blocks.filter((block) => this.changed.has(block));
     } catch {
       // The member has just exited. If no sample ever succeeds, the report says so.
-      return [];
     }
   }
 
@@ -50,27 +40,18 @@ class Collector {
 
 const collectors = new Map<string, Collector>();
 
-export function withCoverage(
-  cluster: Cluster,
-  collection: Collection,
-  onReached?: (blocks: readonly string[]) => void,
-): Cluster {
+export function withCoverage(cluster: Cluster, collection: Collection): Cluster {
   const collector = getOrInsert(collectors, collection.folder, () => new Collector(collection));
   return {
-    ...afterStart(cluster, (running) => Promise.resolve(sampled(running, collector, onReached))),
+    ...afterStart(cluster, (running) => Promise.resolve(sampled(running, collector))),
     ...(cluster.flagChoices && { flagChoices: cluster.flagChoices.bind(cluster) }),
   };
 }
 
-function sampled(
-  running: RunningCluster,
-  collector: Collector,
-  onReached?: (blocks: readonly string[]) => void,
-): RunningCluster {
-  const reached = new Set<string>();
+function sampled(running: RunningCluster, collector: Collector): RunningCluster {
   const sample = (only?: string): void => {
     for (const { pid } of running.members().filter(({ name }) => name === (only ?? name)))
-      if (pid !== undefined) for (const block of collector.sample(pid)) reached.add(block);
+      if (pid !== undefined) collector.sample(pid);
   };
   const timer = setInterval(sample, intervalsMs.usual).unref();
   return withOverrides(running, {
@@ -87,7 +68,6 @@ function sampled(
     [Symbol.asyncDispose]: async () => {
       clearInterval(timer);
       sample();
-      onReached?.([...reached]);
       await running[Symbol.asyncDispose]();
     },
   });

@@ -60,11 +60,9 @@ async function start({ type, task, id, target }: StartMessage): Promise<void> {
   // Every waiting request adds listeners to this signal.
   setMaxListeners(0, signal);
   controllers.set(id, controller);
-  const onReached = (blocks: readonly string[]): void => send({ type: 'reached', id, blocks });
   const means: Means = {
     signal,
-    makeCluster: (directory, options) =>
-      makeTarget(target, directory, { ...options, onReached }, signal),
+    makeCluster: (directory, options) => makeTarget(target, directory, options, signal),
   };
   const outcome = await (type === 'case'
     ? generatedCase(id, task, means)

@@ -58,7 +58,6 @@ export interface HoldMessage {
 export type FromWorker = { readonly id: number } & (
   | { readonly type: 'notice' | 'progress' | 'lost'; readonly text: string }
   | { readonly type: 'target'; readonly target: TargetReport }
-  | { readonly type: 'reached'; readonly blocks: readonly string[] }
   | {
       readonly type: 'end';
       readonly outcome: Outcomes[keyof Outcomes];
@@ -66,9 +65,7 @@ export type FromWorker = { readonly id: number } & (
     }
 );
 
-type Listeners = Pick<RunTestOptions, 'signal' | 'onTarget' | 'onNotice' | 'onProgress'> & {
-  readonly onReached?: (blocks: readonly string[]) => void;
-};
+type Listeners = Pick<RunTestOptions, 'signal' | 'onTarget' | 'onNotice' | 'onProgress'>;
 
 interface Worker {
   readonly child: ChildProcess;
@@ -107,18 +104,12 @@ export class Workers implements AsyncDisposable {
   };
 
   /** Returns a function that runs each case as this ground would, on a new cluster. */
-  caseRunnerOf(
-    { options }: Ground,
-    onReached: (plan: Plan, blocks: readonly string[]) => void,
-  ): RunCase {
+  caseRunnerOf({ options }: Ground): RunCase {
     const { isKubernetes, hasOwnKeys = false, fixedFlags = [], directory, signal } = options;
     return async (plan, familiar, onFailure) => {
       signal.throwIfAborted();
       const task = { plan, familiar, isKubernetes, hasOwnKeys, fixedFlags, directory };
-      const outcome = await this.run('case', task, {
-        signal,
-        onReached: (blocks) => onReached(plan, blocks),
-      });
+      const outcome = await this.run('case', task, { signal });
       if (typeof outcome === 'string') return unrunCase(outcome);
       for (const { failure, ...found } of outcome.found) {
         // Kinds are compared by identity, which their copies lack.
@@ -158,7 +149,6 @@ export class Workers implements AsyncDisposable {
           resolve(message.outcome as Outcomes[Type]);
         } else if (message.type === 'lost') resolve(message.text);
         else if (message.type === 'target') listeners.onTarget?.(message.target);
-        else if (message.type === 'reached') listeners.onReached?.(message.blocks);
         else listeners[message.type === 'notice' ? 'onNotice' : 'onProgress']?.(message.text);
       });
       send({ type, task, id, target: withoutUsers(this.target) } as StartMessage);

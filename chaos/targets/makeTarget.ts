@@ -86,7 +86,6 @@ export interface TargetOptions extends VersionedOptions, Pick<EtcdProcessOptions
   readonly quickChanges?: boolean;
   /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
   readonly grpcProxy?: boolean;
-  readonly onReached?: (blocks: readonly string[]) => void;
   /** More flags for each member, from the target's `flagChoices`. Default none. */
   readonly flags?: readonly string[];
 }
@@ -115,11 +114,7 @@ export async function makeTarget(
   noteSecretsOf(choice);
   if ('coverage' in choice) {
     const { coverage, ...plain } = choice;
-    return withCoverage(
-      await makeTarget(plain, directory, options, signal),
-      coverage,
-      options.onReached,
-    );
+    return withCoverage(await makeTarget(plain, directory, options, signal), coverage);
   }
   const hasUsers = 'auth' in choice && choice.auth === true;
   if (hasUsers)

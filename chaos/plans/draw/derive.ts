@@ -30,7 +30,7 @@ function isCostly(step: Step): boolean {
   return isRequest(step) && ('clients' in step || (step.cancelMs ?? 0) > workMax['ms of waiting']);
 }
 
-export function isUsable(plan: Plan): boolean {
+function isUsable(plan: Plan): boolean {
   const work = workOf(plan);
   const isSmall = Object.entries(workMax).every(
     ([name, max]) => work[name as keyof typeof workMax]! <= max,
@@ -64,7 +64,7 @@ export function derivedPlans(
   return fc.noBias(withClosing(mixed, scope));
 }
 
-export function mixedWith(base: Plan, scope: Scope): fc.Arbitrary<Plan> {
+function mixedWith(base: Plan, scope: Scope): fc.Arbitrary<Plan> {
   const { members, flags: own = [] } = base.cluster;
   // Raw calls and other clients would pause the model before the stored steps are through.
   const names = scope.features

@@ -37,7 +37,6 @@ import {
   openGround,
   type OpenedGround,
 } from '../../plans/search/openGround';
-import { Aim } from './aim';
 
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
@@ -97,17 +96,16 @@ export async function explore(
   // A worker needs more time to warm up than a few cases would save.
   const isLong = planFile === undefined && (cases > SHORT_CASES || hasTime?.() === true);
   await using workers = choice && isLong && !scope.isLive ? new Workers(choice) : undefined;
-  const aim = new Aim(scope, stage.random.stream('aim'));
   const search: Search = new Search({
     ground,
     earlier,
     fit: (plan) => fittedOrReason(plan, withRejectedFeatures(scope)),
     replaysStored: true,
     findingOf: findingOfDefect,
-    choose: (number, known) => aim.choose(number) ?? choose(number, known),
+    choose: (number, known) => choose(number, known),
     turn: context.turn,
     otherBuild: otherBuildOf(ground, stage, context.earlier),
-    runCase: workers?.caseRunnerOf(ground, aim.record),
+    runCase: workers?.caseRunnerOf(ground),
     sizes: [...scope.features.keys()],
     keepsRequests: scope.isKubernetes,
     cases,
