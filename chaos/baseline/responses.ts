@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Crash } from '../../models';
 import type { ResponseChange } from '../../reports/changes';
 import { usableCores } from '../machine';
-import { fittedOrReason } from '../plans/format/fit';
+import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import type { Plan } from '../plans/format/plan';
 import { planText, writePlan } from '../plans/format/planFile';
 import type { Ground } from '../plans/run/ground';
@@ -166,7 +166,7 @@ class Comparison {
 
   private async record(side: Side, plan: Plan, pauseMs = 0): Promise<Recording> {
     const { builds, signal } = this.options;
-    const fitted = fittedOrReason(plan, builds[side].scope);
+    const fitted = fittedOrReason(plan, withRejectedFeatures(builds[side].scope));
     if (typeof fitted === 'string') return { observations: new Map(), lines: [], doubt: fitted };
     for (let tries = 1; ; tries++) {
       signal.throwIfAborted();

@@ -3,11 +3,17 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { verify } from '../../chaos';
+import { runWithBaseline } from '../../chaos/baseline/baseline';
+import { openBuild } from '../../chaos/baseline/build';
+import { compareResponses } from '../../chaos/baseline/responses';
 import { validateWithBaseline } from '../../chaos/baseline/validation';
 import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
+import { nothing } from '../../chaos/verify/amounts';
+import { narrowed } from '../../chaos/verify/narrowing';
 import type { RunReport } from '../../reports';
 import { op } from '../history';
 
@@ -38,6 +44,10 @@ function chaos(words: string) {
 }
 
 const latest = (file: string) => readFileSync(join(DIRECTORY, 'runs', 'latest', file), 'utf8');
+
+const etcd = (name: string) =>
+  ({ kind: 'etcd', runtime: 'process', binary: join(DIRECTORY, name) }) as const;
+const { signal } = new AbortController();
 
 const good = etcdWith('good', '');
 const broken = etcdWith('broken', '--max-txn-ops=1');
@@ -104,28 +114,65 @@ describeWithEtcd('a comparison with a baseline', () => {
     });
   }, 600_000);
 
-  it('in verify fails on the rows that only the target rejects as unsupported', () => {
-    const verify = (baseline: string) =>
-      crucible(`verify ${broken} --only api --cases 1 --out runs --json --baseline ${baseline}`);
-    const { status, stdout } = verify(good);
-    expect(status).toBe(1);
-    expect((JSON.parse(stdout) as RunReport).baseline!.findings).toContainEqual(
-      expect.objectContaining({
-        title: 'Transactions: "nested transactions" is rejected as unsupported',
-        outcome: 'regression',
-      }),
-    );
-    expect(verify(broken).status).toBe(0);
+  it('compares the responses to a request that both builds reject', async () => {
+    const place = { profile: 'etcd', directory: join(DIRECTORY, 'nested'), signal } as const;
+    const build = await openBuild(etcd('broken'), place);
+    const steps = [op.txn({ success: [op.txn({ success: [op.put('a', '1')] })] })];
+    const { counts, doubt } = await compareResponses({
+      builds: { target: build, baseline: build },
+      plans: [{ cluster: { members: 1 }, steps }],
+      signal,
+      onProgress: () => undefined,
+    });
+    expect([counts.plans, doubt]).toEqual([1, undefined]);
   }, 600_000);
 
+  it.each([
+    ['good', [{ title: expect.stringContaining('nested') as string, outcome: 'regression' }]],
+    ['broken', []],
+  ])(
+    'in verify tries an unsupported row only if the baseline (%s) serves it',
+    async (name, findings) => {
+      const progress = { update: () => undefined, line: () => undefined };
+      const shared = { profile: 'etcd', seed: '', signal, progress } as const;
+      const amounts = {
+        simulation: nothing,
+        requests: nothing,
+        situations: nothing,
+        workloads: nothing,
+        cases: 0,
+      };
+      const work = {
+        ...shared,
+        amounts,
+        rows: ['nested transactions'],
+        workloads: [],
+        clients: 1,
+        simulate: jest.fn(),
+      };
+      const { baseline } = await runWithBaseline({
+        ...shared,
+        targets: { target: etcd('broken'), baseline: etcd(name) },
+        directory: join(DIRECTORY, `verify-${name}`),
+        deadlineSeconds: undefined,
+        earlier: { plans: [] },
+        planCount: 0,
+        failsOnChange: false,
+        markKnown: ({ properties }) => properties,
+        runTests: (run) =>
+          verify(run.only ? narrowed({ ...work, ...run }, run.only) : { ...work, ...run }, ''),
+      });
+      expect(baseline!.findings).toMatchObject(findings);
+    },
+    600_000,
+  );
+
   it('in validate has the rows that got worse as its regressions', async () => {
-    const etcd = (name: string) =>
-      ({ kind: 'etcd', runtime: 'process', binary: join(DIRECTORY, name) }) as const;
     const { baseline, findings } = await validateWithBaseline({
       targets: { target: etcd('broken'), baseline: etcd('good') },
       planCount: 0,
       directory: join(DIRECTORY, 'validate'),
-      signal: new AbortController().signal,
+      signal,
       onProgress: () => undefined,
     });
     const limited = findings.filter(({ how = '' }) => how.includes('too many operations'));
