@@ -104,3 +104,13 @@ it("a defect that is listed for the baseline's release is old only if it is rare
   expect(await trialsOf({ target: 'x.....', baseline: '.' }, listed)).toEqual(['both', 'ok']);
   expect(await trialsOf({ target: 'x', baseline: '.' }, listed)).toEqual(['regression', 'fail']);
 });
+
+it.each([
+  ['has passed', 'x.', 'both', 'ok'],
+  ['has failed', 'xx', 'untried', 'unknown'],
+  ['had no verdict', 'x?', 'untried', 'unknown'],
+])('a listed defect whose only replay %s', async (_, runs, ...expected) => {
+  const listed = { ...lost, signature: 'watch-ids-used-again', plan };
+  const target = runs.padEnd(20, '?');
+  expect(await trialsOf({ target, baseline: '.' }, listed)).toEqual(expected);
+});

@@ -233,8 +233,12 @@ function listedIn({ report }: Build, failure: PropertyResult): string | undefine
   return defectsListedFor(report).find(({ isShownBy }) => isShownBy(failure.finding!))?.id;
 }
 
-function isListedRace({ issue, tallies: { target } }: Suspect, oneIn: number): boolean {
-  return issue !== undefined && target.runs >= oneIn * Math.max(1, target.failures);
+function isListedRace(
+  { issue, tallies: { target } }: Suspect,
+  oneIn: number,
+  runsMin = oneIn,
+): boolean {
+  return issue !== undefined && target.runs >= Math.max(runsMin, oneIn * target.failures);
 }
 
 function addRun(
@@ -275,7 +279,8 @@ function trialOf(suspect: Suspect, isInBoth: boolean): Trial {
   if (outcome === 'only')
     return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
   if (isInBoth || tallies[otherSide(finder)].failures > 0) return { ...trial, outcome: 'both' };
-  if (isListedRace(suspect, rareOneIn.atEnd))
+  // A slow plan may have had time for only one replay, whose pass shows that it is a race.
+  if (isListedRace(suspect, rareOneIn.atEnd, 1))
     return { ...trial, outcome: 'both', reason: `the baseline's release has the race ${issue}` };
   const isRace = tallies.baseline.runs > 0 && tallies.target.failures < tallies.target.runs;
   const why =
