@@ -46,10 +46,12 @@ export const listedDefects: readonly ListedDefect[] = [
     title: 'A member silently lacks committed writes after a power failure that follows a snapshot',
     checks: ['crash-points'],
     seenIn: ['3.5.0', '3.7.5'],
+    // A member that lacks the change that added it panics when it publishes its attributes.
     isShownBy: ({ traits, neededFaults, crash }) =>
-      crash === undefined &&
-      (hasAll(traits, 'catch-up', 'power') ||
-        (hasAll(traits, 'snapshot') && hasAll(neededFaults, 'power'))),
+      crash === undefined
+        ? hasAll(traits, 'catch-up', 'power') ||
+          (hasAll(traits, 'snapshot') && hasAll(neededFaults, 'power'))
+        : crash.function?.endsWith('.UpdateAttributes') === true && hasAll(traits, 'power'),
   },
   {
     id: 'etcd:power-failure-in-restart',

@@ -208,6 +208,32 @@ it.each([
   expect(run.verdict).toBe(verdict);
 });
 
+describe('a panic that has the trigger of an accepted loss', () => {
+  const place = { function: 'v3compactor.Run', line: 'a.go:1', reason: 'panic: nil' };
+  const panic = failureOfCrash({ process: 'm1', exit: '2', isPanic: true, ...place });
+  const store = storeWith([afterFault, panic]);
+  const plansOfLoss = async () =>
+    plansOfRun({ properties: await accept(storeWith([afterFault, lost]), [...restart, read]) });
+
+  it.each([
+    ['etcd:compactor-at-start', false],
+    ['etcd:disarming-all', true],
+  ])('if %s is accepted, needs experiments: %s', async (name, expected) => {
+    const earlier = { plans: await plansOfLoss(), accepted: [name] };
+    const { plans } = await job(store, [...restart, read], { earlier, replaysStored: false });
+    expect(plans.length > 1).toBe(expected);
+  });
+
+  it.each([
+    [false, 'unknown'],
+    [true, 'fail'],
+  ])('at the deadline, if the build is unchanged (%s), gives %s', async (isUnchanged, verdict) => {
+    const earlier = { plans: await plansOfLoss(), isUnchanged };
+    const setting = { earlier, replaysStored: false, runsMax: 1 };
+    expect((await job(store, [...restart, read], setting)).verdict).toBe(verdict);
+  });
+});
+
 it('requests and explore both name two wrong fields of one response differently', () => {
   const defectWith = (symptom: string) =>
     ({

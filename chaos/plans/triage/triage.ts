@@ -8,6 +8,7 @@
 import { join } from 'node:path';
 
 import { rankOf } from '../../../models/check';
+import { listedNamesOf } from '../../../reports/diagnosis/listedDefects';
 import { beside } from '../../quiet';
 import type { Plan } from '../format/plan';
 import type { CaseResult } from '../run/caseResult';
@@ -196,11 +197,9 @@ export class Triage {
     }
     const old = register.sharedLike(failure);
     if (other) work.builds = await ask(work.found, { own, other }, old === undefined);
-    if (this.isExcusedByBuild(work, source)) return;
+    if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
-    if (work.outcome === 'confirmed' && this.isAcceptedCrash(work.result))
-      return register.add({ ...work.result, knownBy: 'name' }, source);
     // Nothing but its symptom is known of a defect whose plan has never failed again.
     const race = this.stored.find(
       ({ shows }) => shows.runs > 0 && shows.failures === 0 && isSought(shows, failure),
@@ -282,12 +281,16 @@ export class Triage {
     const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
     if (cause !== undefined) return this.absorb(cause, found, source);
     if (failure.crash?.isPanic) work.builds ??= this.register.sharedLike(failure)?.builds;
-    if (this.isExcusedByBuild(work, source)) return;
+    if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
     const unmeasured = this.unmeasuredFor(work, source);
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
+    // A pending panic may return every night, but a recorded one is known from the next night on.
+    const isOwnDefect =
+      this.isNewInBuild(work.builds) ||
+      (this.options.earlier?.isUnchanged && failure.crash?.isPanic);
     if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
-    else if (rivals.length + unmeasured.length > 0 && !this.isNewInBuild(work.builds))
+    else if (rivals.length + unmeasured.length > 0 && !isOwnDefect)
       pend(`could not be compared with the known defects, ${CUT_SHORT}`);
     else {
       // One run of a plan that is not shrunk says too little about what its failure needs.
@@ -327,14 +330,17 @@ export class Triage {
     return comparison;
   }
 
-  /** A crash that known.yaml accepts only by its name is not shrunk again. */
-  private isAcceptedCrash(result: Result): boolean {
-    if (!result.failure.crash?.isPanic) return false;
-    const { signature, formerSignature = signature } = this.register.findingOf(result);
+  /** Records a panic that known.yaml accepts only by a name, which needs no further run. */
+  private isExcusedByName({ result, outcome, builds }: Investigation, source: Source): boolean {
+    if (outcome !== 'confirmed' || !result.failure.crash?.isPanic) return false;
+    const finding = { ...this.register.findingOf(result), ...(builds && { builds }) };
+    const { signature, formerSignature = signature } = finding;
     const isAccepted = (name: string): boolean =>
       this.options.earlier?.accepted?.includes(name) === true &&
       !this.stored.some(({ names }) => names.includes(name));
-    return [signature, formerSignature].some(isAccepted);
+    if (![signature, formerSignature, ...listedNamesOf(finding)].some(isAccepted)) return false;
+    this.register.add({ ...result, knownBy: 'name' }, source);
+    return true;
   }
 
   /** Returns the stored defects that need a trigger for this failure, the likeliest first. */
