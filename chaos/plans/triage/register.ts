@@ -13,7 +13,7 @@ import { signsOf, type Counterexample, type Defect } from './defects';
 import type { Result } from './investigation';
 import { noRuns } from './rates';
 import { isSought } from './replay';
-import { hasTriggerOf, isIdentical, mayBeFormOf } from './sameness';
+import { hasTriggerOf, isAlike, isIdentical, mayBeFormOf } from './sameness';
 import type { StoredDefect } from './stored';
 
 export interface RegisterOptions {
@@ -149,10 +149,17 @@ export class Register {
     const reason =
       `a failure ${why}: ${failure.actual}; expected: ${failure.expected}. ` +
       `Its plan is ${savedPlan(found, source)}`;
-    // However a mild failure of the accepted build were decided, it would not fail the run.
-    if (!this.options.earlier?.isUnchanged || isSevere({ ...failure, ...failure.kind }))
+    if (!this.options.earlier?.isUnchanged || this.mayFailNight(failure))
       this.pending.push({ ...found, reason });
     return reason;
+  }
+
+  /** The accepted build has only old defects. They fail a night if they are severe and unseen. */
+  private mayFailNight(failure: Failure): boolean {
+    const isSeen = this.stored.some(({ shows }) =>
+      (failure.crash ? isSought : isAlike)(shows, failure),
+    );
+    return !isSeen && isSevere({ ...failure, ...failure.kind });
   }
 
   /** Counts a failure that repeats a stored defect. It stands for that until its plan fails. */

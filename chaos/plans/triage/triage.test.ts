@@ -401,6 +401,19 @@ it.each([
   },
 );
 
+it.each([
+  ['unknown', false],
+  ['ok', true],
+])(
+  'a loss that is not compared with an accepted one gives %s if the build is unchanged: %s',
+  async (verdict, isUnchanged) => {
+    const store = storeWith([afterFault, lost]);
+    const accepted = await accept(store, [...restart, read]);
+    const setting = { accepted, isUnchanged, replaysStored: false, runsMax: 1 };
+    expect((await job(store, [put, compact, ...restart, read], setting)).verdict).toBe(verdict);
+  },
+);
+
 it('an exit long after the steps of an accepted one needs a full experiment', async () => {
   const exit = {
     ...failureOfCrash({ process: 'm1', exit: 'SIGSEGV', reason: 'SIGSEGV' }),
