@@ -8,6 +8,7 @@ import { join } from 'node:path';
 
 import { writeReports, type PropertyResult, type RunReport } from '../../reports';
 import { placeOf } from '../../reports/checkNames';
+import { defectsListedFor } from '../../reports/diagnosis/listedDefects';
 import { isInternalError } from '../../src/basics/internalError';
 import { UsageError } from '../../src/runtime/command/usageError';
 import { readPlan } from '../plans/format/planFile';
@@ -173,7 +174,7 @@ class Comparison {
   private test(side: Side, stage: keyof typeof timeShares): Promise<RunReport> {
     const { targets, directory, signal, earlier, runTests, sinceAccepted } = this.options;
     const [other, isTarget] = [otherSide(side), side === 'target'];
-    const { scope, fixedFlags = [] } = this.builds[other];
+    const { scope, fixedFlags = [], report } = this.builds[other];
     const isAccepted = isTarget && sinceAccepted !== undefined;
     const otherBuild = {
       side: other,
@@ -181,6 +182,7 @@ class Comparison {
       scope,
       fixedFlags,
       isAccepted,
+      listed: defectsListedFor(report).map(({ id }) => id),
     };
     this.isTesting = true;
     return runTests({

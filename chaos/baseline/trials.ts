@@ -15,7 +15,7 @@ import { groupBy } from '../../src/basics/lists';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
 import type { Ground } from '../plans/run/ground';
-import { chanceLimits, compareBuilds, noRuns, withRun } from '../plans/triage/rates';
+import { chanceLimits, compareBuilds, isRare, noRuns, withRun } from '../plans/triage/rates';
 import { hasFailed, replayOnce, type Replayed } from '../plans/triage/replay';
 import { rowsOf } from '../validate/rows';
 import { pause, settleAll } from '../wait';
@@ -52,8 +52,8 @@ interface Suspect {
 /** A failure that only the target has shown gets `patient` runs, or all the time that is left. */
 const planRuns = { usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
 const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
-/** A listed defect is a race of both builds if at most one in this many runs fails. */
-const rareOneIn = { early: 5, atEnd: 3 };
+/** While there is time, a plan is rare only if at most one in this many runs fails. */
+const RARE_ONE_IN = 5;
 const sides = ['baseline', 'target'] as const;
 
 type RunLimits = typeof checkRuns;
@@ -134,7 +134,7 @@ export class Trials {
     const chanceMax = chanceLimits[finder === 'target' ? 'regression' : 'fixed'];
     suspect.outcome = compareBuilds(own, other, chanceMax, limits.failuresMin);
     if (suspect.outcome === 'only' && finder === 'target') onRegression(finding.title);
-    if (isListedRace(suspect, rareOneIn.early)) return false;
+    if (suspect.issue && own.runs >= RARE_ONE_IN * Math.max(1, own.failures)) return false;
     onProgress(`run ${other.runs + 1} on both builds: ${finding.title}`);
     const patientMax = hasDeadline ? Infinity : limits.patient;
     const runsMax = finder === 'target' && other.failures === 0 ? patientMax : limits.usual;
@@ -164,8 +164,8 @@ export class Trials {
     while (this.isOpen(suspect, planRuns)) {
       // A plan that does not fail again must not take the time of the tests that are still running.
       const testing = AbortSignal.any([this.testsEnd.signal, signal]);
-      const isRare = tallies[finder].failures === 0 && tallies[finder].runs >= rareOneIn.early;
-      if (isRare && !testing.aborted) await once(testing, 'abort');
+      const neverFails = tallies[finder].failures === 0 && tallies[finder].runs >= RARE_ONE_IN;
+      if (neverFails && !testing.aborted) await once(testing, 'abort');
       await allSettled([run(other), run(finder)], signal);
       // Another runner has found this defect, and the checks of a plan may not see it.
       if (isOfOtherRunner && tallies.target.failures + tallies.baseline.failures === 0)
@@ -233,14 +233,6 @@ function listedIn({ report }: Build, failure: PropertyResult): string | undefine
   return defectsListedFor(report).find(({ isShownBy }) => isShownBy(failure.finding!))?.id;
 }
 
-function isListedRace(
-  { issue, tallies: { target } }: Suspect,
-  oneIn: number,
-  runsMin = oneIn,
-): boolean {
-  return issue !== undefined && target.runs >= Math.max(runsMin, oneIn * target.failures);
-}
-
 function addRun(
   suspect: Suspect,
   side: Side,
@@ -280,7 +272,7 @@ function trialOf(suspect: Suspect, isInBoth: boolean): Trial {
     return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
   if (isInBoth || tallies[otherSide(finder)].failures > 0) return { ...trial, outcome: 'both' };
   // A slow plan may have had time for only one replay, whose pass shows that it is a race.
-  if (isListedRace(suspect, rareOneIn.atEnd, 1))
+  if (issue && isRare(tallies.target))
     return { ...trial, outcome: 'both', reason: `the baseline's release has the race ${issue}` };
   const isRace = tallies.baseline.runs > 0 && tallies.target.failures < tallies.target.runs;
   const why =

@@ -69,6 +69,8 @@ export interface ComparedBuild {
   readonly choice: TargetChoice;
   /** Whether it is the accepted build of a nightly job, which excuses no severe defect. */
   readonly isAccepted: boolean;
+  /** The names of the defects that we list for its release. */
+  readonly listed: readonly string[];
 }
 
 export type MakeCluster = (directory: string, clusterOptions: TargetOptions) => Promise<Cluster>;

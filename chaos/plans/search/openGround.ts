@@ -39,7 +39,7 @@ export function otherBuildOf(
   clusterOptions: TargetOptions = {},
 ): OtherBuild | undefined {
   if (otherBuild === undefined) return undefined;
-  const { side, choice, scope, fixedFlags, isAccepted } = otherBuild;
+  const { side, choice, scope, fixedFlags, isAccepted, listed } = otherBuild;
   const ground = new Ground({
     ...options,
     fixedFlags,
@@ -54,6 +54,7 @@ export function otherBuildOf(
       return unrunCase(fitted);
     },
     isAccepted,
+    listed,
     onDifference: (title) =>
       stage.options.onNotice?.(`${side === 'baseline' ? 'REGRESSION' : 'FIXED'}: ${title}`),
   };

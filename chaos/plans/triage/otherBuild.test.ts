@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { findingKinds } from '../../../models';
 import { op } from '../../../src/history';
 import type { Step } from '../format/plan';
+import type { Failure } from '../run/failure';
 import { findingOfDefect } from '../search/results';
 import { Search } from '../search/search';
 import { stubGround, type StubDefect } from '../search/testing';
@@ -27,17 +28,18 @@ async function compare(
   target: StubDefect,
   baseline: StubDefect,
   cases: readonly Step[][],
-  isAccepted = false,
+  { isAccepted = false, listed = [] as string[], failure = loss as Partial<Failure> } = {},
 ) {
   const runs = { target: 0, baseline: 0, controls: 0 };
   const runsAtNotice: number[] = [];
-  const old = stubGround(baseline, loss, undefined, () => runs.baseline++);
+  const old = stubGround(baseline, failure, undefined, () => runs.baseline++);
   const search = new Search({
     findingOf: findingOfDefect,
-    ground: stubGround(target, loss, undefined, () => runs.target++),
+    ground: stubGround(target, failure, undefined, () => runs.target++),
     otherBuild: {
       run: (plan, options) => old.run(plan, options),
       isAccepted,
+      listed,
       onDifference: () => runsAtNotice.push(runs.target),
     },
     measure: () => Promise.resolve((runs.controls++, {})),
@@ -84,7 +86,9 @@ it('a race of both builds is no regression, although the baseline passes at firs
 });
 
 it('an old defect is shrunk if a later night must recognize it', async () => {
-  const { found } = await compare(failsAt('compact'), failsAt('compact'), [[put, compact]], true);
+  const { found } = await compare(failsAt('compact'), failsAt('compact'), [[put, compact]], {
+    isAccepted: true,
+  });
   expect(found).toEqual(['both compact']);
 });
 
@@ -93,3 +97,20 @@ it('a defect that became far more frequent is a regression', async () => {
   const rare: StubDefect = () => (count++ === 0 ? 'wrong' : undefined);
   expect((await compare(failsAt('compact'), rare, [[compact]])).found).toEqual(['only compact']);
 });
+
+it.each([
+  [['etcd:rejected-peer-url'], 4, 'both compact'],
+  [['etcd:rejected-peer-url'], 1, 'only compact'],
+  [[], 1_000, ' compact'],
+])(
+  'with %j listed for the baseline, one failure in %i runs gives "%s"',
+  async (listed, period, expected) => {
+    let count = 0;
+    const race: StubDefect = ({ f }) =>
+      f === 'compact' && count++ % period === 0 ? 'wrong' : undefined;
+    const failure = { ...loss, symptom: 'shared-peer-url' } as const;
+    expect((await compare(race, failsAt(), [[compact]], { listed, failure })).found).toEqual([
+      expected,
+    ]);
+  },
+);

@@ -8,12 +8,14 @@ import { settleAll } from '../../wait';
 import type { Failure } from '../run/failure';
 import { needsRepeat, type Recurrence } from './confirmation';
 import type { Counterexample } from './defects';
-import { alwaysFails, chanceLimits, compareBuilds, noRuns, withRun } from './rates';
+import { alwaysFails, chanceLimits, compareBuilds, isRare, noRuns, withRun } from './rates';
 import { hasFailed, replayOnce, type Runner } from './replay';
 
 export interface OtherBuild extends Runner {
   /** Whether it is the accepted build of a nightly job. */
   readonly isAccepted: boolean;
+  /** The names of the defects that we list for its release. Default none. */
+  readonly listed?: readonly string[] | undefined;
   /** Gets the title of a failure as soon as it is proven that only this build has it. */
   readonly onDifference: (title: string) => void;
 }
@@ -41,7 +43,7 @@ export async function failsOn(build: Runner, found: Counterexample): Promise<Rec
 export async function ask(
   found: Counterexample,
   builds: { readonly own: Runner; readonly other: Runner },
-  isNewSymptom: boolean,
+  { isNewSymptom, isListed }: { readonly isNewSymptom: boolean; readonly isListed: boolean },
 ): Promise<BuildRuns | undefined> {
   const tallies = { own: noRuns, other: noRuns };
   const run = async (side: keyof typeof builds): Promise<void> => {
@@ -57,6 +59,7 @@ export async function ask(
     await settleAll(Array.from({ length: PAIRS_AT_ONCE }, () => [run('other'), run('own')]).flat());
     const outcome = compareBuilds(tallies.own, tallies.other, chanceLimits.regression, 2);
     if (outcome !== undefined) return { outcome, ...tallies };
+    if (isListed && isRare(tallies.own)) return { outcome: 'both', ...tallies };
     if (tallies.own.failures === 0 || tallies.other.runs === 0) break;
   }
   const isReal = tallies.own.failures > 0 || !needsRepeat(found.failure);

@@ -21,6 +21,11 @@ export function alwaysFails({ runs, failures }: Tally): boolean {
   return runs > 0 && failures === runs;
 }
 
+/** Whether at most a third of the runs failed. A listed defect then is no worse than it was. */
+export function isRare({ runs, failures }: Tally): boolean {
+  return runs > 0 && runs >= 3 * failures;
+}
+
 function rateOf({ runs, failures }: Tally): number {
   return runs === 0 ? 0 : failures / runs;
 }

@@ -17,6 +17,7 @@ import { titleOf } from '../run/titles';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import { Asides, type Origin } from './asides';
 import { compare, couldExplain, formIn, type Comparison } from './comparison';
+import { marksOf } from './conditions';
 import { needsRepeat } from './confirmation';
 import { unfinished, type Counterexample } from './defects';
 import { Investigation, type Budget, type Result } from './investigation';
@@ -196,7 +197,9 @@ export class Triage {
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
     const old = register.sharedLike(failure);
-    if (other) work.builds = await ask(work.found, { own, other }, old === undefined);
+    const isListed = this.listedNamesOf(work).some((name) => other?.listed?.includes(name));
+    if (other)
+      work.builds = await ask(work.found, { own, other }, { isNewSymptom: !old, isListed });
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
@@ -331,16 +334,21 @@ export class Triage {
   }
 
   /** Records a panic that known.yaml accepts only by a name, which needs no further run. */
-  private isExcusedByName({ result, outcome, builds }: Investigation, source: Source): boolean {
+  private isExcusedByName(work: Investigation, source: Source): boolean {
+    const { result, outcome } = work;
     if (outcome !== 'confirmed' || !result.failure.crash?.isPanic) return false;
-    const finding = { ...this.register.findingOf(result), ...(builds && { builds }) };
-    const { signature, formerSignature = signature } = finding;
+    const { signature, formerSignature = signature } = this.register.findingOf(result);
     const isAccepted = (name: string): boolean =>
       this.options.earlier?.accepted?.includes(name) === true &&
       !this.stored.some(({ names }) => names.includes(name));
-    if (![signature, formerSignature, ...listedNamesOf(finding)].some(isAccepted)) return false;
+    if (![signature, formerSignature, ...this.listedNamesOf(work)].some(isAccepted)) return false;
     this.register.add({ ...result, knownBy: 'name' }, source);
     return true;
+  }
+
+  private listedNamesOf({ result, builds }: Investigation): readonly string[] {
+    const marks = marksOf(result.failure);
+    return listedNamesOf({ ...this.register.findingOf(result), marks, ...(builds && { builds }) });
   }
 
   /** Returns the stored defects that need a trigger for this failure, the likeliest first. */
