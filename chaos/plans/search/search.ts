@@ -60,6 +60,8 @@ const DERIVED_EVERY = 9;
 const DOUBTS_MAX = 12;
 /** A breadth-first search has done its first slice after this many cases. */
 const SLICE_CASES = 20;
+/** So many cases that a pass still needs may run although the machine has no room. */
+const OWED_CASES_AT_ONCE = 2;
 /** However little time is left, a failure gets a few runs. */
 const SHRINK_MS_MIN = 3_000;
 
@@ -94,6 +96,7 @@ export class Search {
   /** The cases that have lost their verdict, because a failure in them did not recur. */
   readonly unrepeated = new Set<number>();
   private startedCount = 0;
+  private runningCaseCount = 0;
   private hasDoneSlice = false;
 
   constructor(private readonly options: SearchOptions) {
@@ -131,7 +134,10 @@ export class Search {
   /** Searches until the work is done. After an abort, the results so far remain. */
   run(): Promise<void> {
     const stored = [...this.replayed];
-    return this.loop(() => this.nextWork(stored));
+    return this.loop(
+      () => this.nextWork(stored),
+      () => this.owedCase(),
+    );
   }
 
   /** Runs one plan as often as a shrunk one is replayed, until it fails. */
@@ -157,7 +163,10 @@ export class Search {
     });
   }
 
-  private async loop(nextWork: (runningCount: number) => Promise<void> | undefined): Promise<void> {
+  private async loop(
+    nextWork: (runningCount: number) => Promise<void> | undefined,
+    owedWork?: () => Promise<void> | undefined,
+  ): Promise<void> {
     const { hasRoom, signal } = this.options;
     const running = new Set<Promise<unknown>>();
     // The control runs of a defect decide nothing about later cases, so those do not wait for them.
@@ -167,8 +176,8 @@ export class Search {
     const isWaiting = (): boolean =>
       this.triage.waitingCount > 0 && errors.length === 0 && !signal.aborted;
     for (;;) {
-      const mayStart = errors.length === 0 && (running.size === 0 || hasRoom?.(running.size));
-      const work = mayStart ? nextWork(running.size) : undefined;
+      const source = running.size === 0 || hasRoom?.(running.size) ? nextWork : owedWork;
+      const work = errors.length === 0 ? source?.(running.size) : undefined;
       if (work !== undefined) {
         const ended = work.catch(keepError).then(() => {
           running.delete(ended);
@@ -197,6 +206,15 @@ export class Search {
     // Until the waiting failures are shrunk, later cases would end at the same ones.
     const isHeld = this.hasDoneSlice && !mayShrink && triage.waitingCount > 0;
     return needsCase && !isHeld ? this.runCase(++this.startedCount) : undefined;
+  }
+
+  /** Under a deadline, long examinations must not take all room from the cases that a pass needs. */
+  private owedCase(): Promise<void> | undefined {
+    const { cases, turn, hasRoom, signal } = this.options;
+    const isOwed = typeof cases === 'number' && this.startedCount - this.doubts.length < cases;
+    const mayStart =
+      turn && hasRoom && !signal.aborted && this.runningCaseCount < OWED_CASES_AT_ONCE;
+    return isOwed && mayStart && this.needsCase ? this.runCase(++this.startedCount) : undefined;
   }
 
   /** In a breadth-first search, the failures share the time that is left. */
@@ -235,7 +253,10 @@ export class Search {
     // A defect that the cases avoid must be in the report, since it explains what they leave out.
     const known = [...this.defects, ...triage.stored.flatMap(({ forms }) => forms)];
     const { plan, onResult } = this.options.choose(caseNumber, known);
-    const result = await triage.runCase(plan, (found) => triage.add(found, { caseNumber }));
+    this.runningCaseCount += 1;
+    const result = await triage
+      .runCase(plan, (found) => triage.add(found, { caseNumber }))
+      .finally(() => (this.runningCaseCount -= 1));
     onResult?.(result);
     this.count(result);
   }

@@ -10,6 +10,7 @@ import { plansOfRun } from '../../../reports/storedPlans';
 import { op } from '../../../src/history';
 import { create } from '../../../src/kubernetes/requests';
 import { requestsFinding } from '../../searches/requests/findings';
+import { pause } from '../../wait';
 import type { Scope } from '../draw/drawPlan';
 import { kinds } from '../format/kinds';
 import { hasFault, restart, type Plan, type Step } from '../format/plan';
@@ -413,6 +414,31 @@ it.each([
     expect((await job(store, [put, compact, ...restart, read], setting)).verdict).toBe(verdict);
   },
 );
+
+it('an examination that takes all room does not keep the cases of a pass from running', async () => {
+  const stop = new AbortController();
+  const store = storeWith([hasLimit, wrong]);
+  let [readCount, lastCase] = [0, 0];
+  const run: Runner['run'] = async (plan, options) => {
+    if (plan.steps.some(hasLimit) && readCount++ >= 2) {
+      await pause(60_000, stop.signal);
+      stop.signal.throwIfAborted();
+    }
+    return store.run(plan, options);
+  };
+  await job({ run }, [], {
+    cases: 10,
+    signal: stop.signal,
+    // There is room for the first cases and for one examination, which then never ends.
+    hasRoom: (runningCount) => readCount <= 2 && runningCount < 2,
+    turn: { mayShrink: () => true, shrinkMsLeft: () => Infinity, isContested: () => false },
+    choose: (number) => ({
+      plan: { cluster: { members: 1 }, steps: [number <= 2 ? read : put] },
+      onResult: () => (lastCase = number) === 10 && stop.abort(),
+    }),
+  });
+  expect(lastCase).toBe(10);
+});
 
 it('an exit long after the steps of an accepted one needs a full experiment', async () => {
   const exit = {
