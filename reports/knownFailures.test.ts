@@ -214,9 +214,24 @@ describe('updating known.yaml', () => {
     [{ traits: ['snapshot'], neededFaults: ['power'], differsFrom: ['stored'] }, false],
     [{ traits: [], neededFaults: ['power'] }, false],
     [{ traits: ['snapshot', 'power'] }, false],
-    [{ traits: ['power'], crash: { function: 'membership.UpdateAttributes' } }, true],
-    [{ traits: ['kill'], crash: { function: 'membership.UpdateAttributes' } }, false],
-    [{ traits: ['catch-up', 'power'], crash: { function: 'mvcc.put' } }, false],
+    [
+      {
+        traits: ['power'],
+        crash: { process: 'm1', exit: '2', function: 'membership.UpdateAttributes' },
+      },
+      true,
+    ],
+    [
+      {
+        traits: ['kill'],
+        crash: { process: 'm1', exit: '2', function: 'membership.UpdateAttributes' },
+      },
+      false,
+    ],
+    [
+      { traits: ['catch-up', 'power'], crash: { process: 'm1', exit: '2', function: 'mvcc.put' } },
+      false,
+    ],
   ])('accepts %j by the name of a listed defect: %s', (details, expected) => {
     const finding = findingOf(findingKinds.lost, { observed: 'gone', ...details });
     const report = onEtcd({ ...property('explore/generated-cases', 'fail'), finding });

@@ -14,7 +14,7 @@ import { stubGround, type StubDefect } from '../search/testing';
 const directory = mkdtempSync(join(tmpdir(), 'crucible-builds-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const loss = { kind: findingKinds.lost };
+const loss: Partial<Failure> = { kind: findingKinds.lost };
 const put = op.put('a', '1');
 const compact: Step = { f: 'compact', value: { revision: -1 } };
 const status: Step = { f: 'status' };
@@ -28,7 +28,7 @@ async function compare(
   target: StubDefect,
   baseline: StubDefect,
   cases: readonly Step[][],
-  { isAccepted = false, listed = [] as string[], failure = loss as Partial<Failure> } = {},
+  { isAccepted = false, listed = [] as string[], failure = loss } = {},
 ) {
   const runs = { target: 0, baseline: 0, controls: 0 };
   const runsAtNotice: number[] = [];
