@@ -371,12 +371,8 @@ describe('tests that do not fit the time budget', () => {
     ['exclude', 'saw a timeout', unconfirmedVerdict('no event'), 'situations/one'],
   ])('%s a compared test that %s, and had no time for a retry', async (_, __, judgement, id) => {
     const earlier = { plans: [], otherBuild: {} as never };
-    let reachDeadline!: () => void;
-    const tests = [situation(() => Promise.resolve(judgement))];
-    const stub = { onDispose: () => reachDeadline() };
-    const { results } = await runToDeadline((reach) => ((reachDeadline = reach), tests), stub, {
-      earlier,
-    });
+    const tests = (reach: () => void) => [situation(() => (reach(), Promise.resolve(judgement)))];
+    const { results } = await runToDeadline(tests, {}, { earlier });
     expect(results.map((result) => result.id)).toEqual([id]);
   });
 

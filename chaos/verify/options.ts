@@ -17,7 +17,7 @@ export interface VerifyOptions {
   readonly hasTable?: boolean;
   /** The titles of the only rows that the table has. Default: all. */
   readonly rows?: readonly string[] | undefined;
-  /** Whether failed tests run again for a comparison. An unsupported row then fails. Default false. */
+  /** Whether a comparison repeats failed tests. An unsupported row then fails. Default false. */
   readonly isRerun?: boolean;
   readonly amounts: Amounts;
   /** Whether the user chose `amounts.cases`, even if it equals the default. Default false. */

@@ -208,7 +208,7 @@ export class Search {
     return needsCase && !isHeld ? this.runCase(++this.startedCount) : undefined;
   }
 
-  /** Under a deadline, long examinations must not take all room from the cases that a pass needs. */
+  /** Under a deadline, long examinations must leave room for the cases that a pass needs. */
   private owedCase(): Promise<void> | undefined {
     const { cases, turn, hasRoom, signal } = this.options;
     const isOwed = typeof cases === 'number' && this.startedCount - this.doubts.length < cases;

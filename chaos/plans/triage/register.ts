@@ -3,12 +3,13 @@ import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../../models';
 import { isSevere } from '../../../models/check';
+import { listedNamesOf } from '../../../reports/diagnosis/listedDefects';
 import type { EarlierDefects } from '../../stage/test';
 import type { Plan } from '../format/plan';
 import { planText, writePlan } from '../format/planFile';
 import type { Failure } from '../run/failure';
 import { titleOf } from '../run/titles';
-import { conditionsOf, meetsAll } from './conditions';
+import { conditionsOf, marksOf, meetsAll } from './conditions';
 import { signsOf, type Counterexample, type Defect } from './defects';
 import type { Result } from './investigation';
 import { noRuns } from './rates';
@@ -152,6 +153,27 @@ export class Register {
     if (!this.options.earlier?.isUnchanged || this.mayFailNight(failure))
       this.pending.push({ ...found, reason });
     return reason;
+  }
+
+  /** Records a panic that known.yaml accepts only by a name, and returns whether it is one. */
+  addIfAccepted(result: Result, source: Source): boolean {
+    if (!result.failure.crash?.isPanic) return false;
+    const { signature, formerSignature = signature } = this.findingOf(result);
+    const isAccepted = (name: string): boolean =>
+      this.options.earlier?.accepted?.includes(name) === true &&
+      !this.stored.some(({ names }) => names.includes(name));
+    if (![signature, formerSignature, ...this.listedNamesOf(result)].some(isAccepted)) return false;
+    this.add({ ...result, knownBy: 'name' }, source);
+    return true;
+  }
+
+  listedNamesOf(result: Result): readonly string[] {
+    const { failure, builds } = result;
+    return listedNamesOf({
+      ...this.findingOf(result),
+      marks: marksOf(failure),
+      ...(builds && { builds }),
+    });
   }
 
   /** The accepted build has only old defects. They fail a night if they are severe and unseen. */

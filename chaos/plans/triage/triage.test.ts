@@ -1,103 +1,31 @@
 /** Tests each rule of the triage with a good and a bad case, on a stub of the store. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-
 import { findingKinds } from '../../../models';
-import { overallVerdict, withKnown, type CheckResult } from '../../../reports';
 import { changeSections } from '../../../reports/changeText';
-import { plansOfRun } from '../../../reports/storedPlans';
 import { op } from '../../../src/history';
 import { create } from '../../../src/kubernetes/requests';
 import { requestsFinding } from '../../searches/requests/findings';
-import { pause } from '../../wait';
-import type { Scope } from '../draw/drawPlan';
-import { kinds } from '../format/kinds';
 import { hasFault, restart, type Plan, type Step } from '../format/plan';
 import { parsePlan } from '../format/planFile';
 import { without } from '../format/shapes';
-import { failureOfCrash, type Failure } from '../run/failure';
-import { findingOfDefect, resultsOf, workCheck, workResult } from '../search/results';
-import { Search, type SearchOptions } from '../search/search';
+import { failureOfCrash } from '../run/failure';
+import { findingOfDefect } from '../search/results';
 import { stubGround } from '../search/testing';
 import type { Defect } from './defects';
 import { observe, type Runner } from './replay';
-
-const directory = mkdtempSync(join(tmpdir(), 'crucible-triage-'));
-afterAll(() => rmSync(directory, { recursive: true }));
-
-const scope = { features: new Map() } as unknown as Scope;
-const [put, read] = [op.put('a', '1'), op.range('a', { limit: 1 })];
-const compact: Step = { f: 'compact', value: { revision: -1 } };
-const lost = { kind: findingKinds.lost, symptom: 'missing-writes' } as const;
-const wrong = { kind: kinds.wrongResponse, symptom: 'wrong-count:range' } as const;
-
-type Planted = readonly [fires: (step: Step, before: readonly Step[]) => boolean, Partial<Failure>];
-
-const hasLimit = (step: Step) => JSON.stringify(step).includes('limit');
-const afterFault = (step: Step, before: readonly Step[]) => hasLimit(step) && before.some(hasFault);
-const afterCompaction = (step: Step, before: readonly Step[]) =>
-  hasLimit(step) && before.some(({ f }) => f === 'compact');
-
-/** The defect that fires first ends a run. */
-function storeWith(...defects: readonly Planted[]): Runner {
-  return {
-    run: async (plan, options) => {
-      const grounds = defects.map(([fires, failure]) =>
-        stubGround((step, before) => (fires(step, before) ? 'planted' : undefined), failure),
-      );
-      const all = await Promise.all(grounds.map((ground) => ground.run(plan, options)));
-      const failed = all.filter(({ failure }) => failure).sort((a, b) => a.stepCount - b.stepCount);
-      return failed[0] ?? stubGround(() => undefined).run(plan, options);
-    },
-  };
-}
-
-interface Setting extends Partial<SearchOptions> {
-  readonly accepted?: readonly CheckResult[];
-  /** The run is stopped after this many runs of plans. */
-  readonly runsMax?: number;
-  readonly isGiven?: boolean;
-  readonly isUnchanged?: boolean;
-}
-
-/** Runs one case, and accepts the findings of an earlier run as known.yaml would. */
-async function job(store: Runner, steps: readonly Step[], setting: Setting = {}) {
-  const { accepted = [], runsMax = Infinity, isGiven, isUnchanged, ...options } = setting;
-  const stop = new AbortController();
-  const plans: Plan[] = [];
-  const run: Runner['run'] = async (plan, runOptions) => {
-    if (plans.push(plan) > runsMax) stop.abort();
-    stop.signal.throwIfAborted();
-    return store.run(plan, runOptions);
-  };
-  const plan = { cluster: { members: 1 }, steps };
-  const search = new Search({
-    findingOf: findingOfDefect,
-    ground: { run },
-    earlier: { plans: plansOfRun({ properties: accepted }), isUnchanged },
-    replaysStored: !isGiven,
-    choose: () => ({ plan }),
-    cases: 1,
-    sizes: [1],
-    directory,
-    signal: stop.signal,
-    ...options,
-  });
-  await (isGiven ? search.replay(plan, 'plan.json') : search.run());
-  const results = resultsOf(search, scope, 0);
-  const known = accepted.flatMap(({ finding }) =>
-    finding ? { finding: finding.signature, reason: 'accepted' } : [],
-  );
-  const target = { name: 'stub', how: '', memberCount: 1 };
-  const all = [...results, workResult(workCheck, search, scope, 0)];
-  const { properties } = withKnown({ properties: all, notes: [], target }, known, '2026-12-31');
-  const replays = search.replayed.map(({ replay }) => replay);
-  return { verdict: overallVerdict(properties), results, replays, plans };
-}
-
-const accept = async (store: Runner, steps: readonly Step[], setting?: Setting) =>
-  (await job(store, steps, setting)).results;
+import {
+  type Planted,
+  accept,
+  afterCompaction,
+  afterFault,
+  compact,
+  hasLimit,
+  job,
+  lost,
+  put,
+  read,
+  storeWith,
+  wrong,
+} from './testing';
 
 describe('a failure after an accepted loss that needs a fault', () => {
   const old: Planted = [afterFault, lost];
@@ -207,32 +135,6 @@ it.each([
   // The case itself is harmless, so only the stored plan can show the panic.
   const run = await job(storeWith(panic(name, message, line)), [put], { accepted });
   expect(run.verdict).toBe(verdict);
-});
-
-describe('a panic that has the trigger of an accepted loss', () => {
-  const place = { function: 'v3compactor.Run', line: 'a.go:1', reason: 'panic: nil' };
-  const panic = failureOfCrash({ process: 'm1', exit: '2', isPanic: true, ...place });
-  const store = storeWith([afterFault, panic]);
-  const plansOfLoss = async () =>
-    plansOfRun({ properties: await accept(storeWith([afterFault, lost]), [...restart, read]) });
-
-  it.each([
-    ['etcd:compactor-at-start', false],
-    ['etcd:disarming-all', true],
-  ])('if %s is accepted, needs experiments: %s', async (name, expected) => {
-    const earlier = { plans: await plansOfLoss(), accepted: [name] };
-    const { plans } = await job(store, [...restart, read], { earlier, replaysStored: false });
-    expect(plans.length > 1).toBe(expected);
-  });
-
-  it.each([
-    [false, 'unknown'],
-    [true, 'fail'],
-  ])('at the deadline, if the build is unchanged (%s), gives %s', async (isUnchanged, verdict) => {
-    const earlier = { plans: await plansOfLoss(), isUnchanged };
-    const setting = { earlier, replaysStored: false, runsMax: 1 };
-    expect((await job(store, [...restart, read], setting)).verdict).toBe(verdict);
-  });
 });
 
 it('requests and explore both name two wrong fields of one response differently', () => {
@@ -388,56 +290,6 @@ describe('a timeout', () => {
       (plan.steps.length === 0 ? silent : hanging).run(plan, options);
     expect((await job({ run }, [read])).verdict).toBe('unknown');
   });
-});
-
-it.each([
-  ['a wrong response of a new build', 'unknown', wrong, false],
-  ['a wrong response of the accepted build', 'ok', wrong, true],
-  ['a loss in the accepted build', 'unknown', lost, true],
-])(
-  'if the deadline leaves open %s, the verdict is %s',
-  async (_, expected, failure, isUnchanged) => {
-    const store = storeWith([hasLimit, { ...failure, needsRepeat: true }]);
-    expect((await job(store, [read], { runsMax: 1, isUnchanged })).verdict).toBe(expected);
-  },
-);
-
-it.each([
-  ['unknown', false],
-  ['ok', true],
-])(
-  'a loss that is not compared with an accepted one gives %s if the build is unchanged: %s',
-  async (verdict, isUnchanged) => {
-    const store = storeWith([afterFault, lost]);
-    const accepted = await accept(store, [...restart, read]);
-    const setting = { accepted, isUnchanged, replaysStored: false, runsMax: 1 };
-    expect((await job(store, [put, compact, ...restart, read], setting)).verdict).toBe(verdict);
-  },
-);
-
-it('an examination that takes all room does not keep the cases of a pass from running', async () => {
-  const stop = new AbortController();
-  const store = storeWith([hasLimit, wrong]);
-  let [readCount, lastCase] = [0, 0];
-  const run: Runner['run'] = async (plan, options) => {
-    if (plan.steps.some(hasLimit) && readCount++ >= 2) {
-      await pause(60_000, stop.signal);
-      stop.signal.throwIfAborted();
-    }
-    return store.run(plan, options);
-  };
-  await job({ run }, [], {
-    cases: 10,
-    signal: stop.signal,
-    // There is room for the first cases and for one examination, which then never ends.
-    hasRoom: (runningCount) => readCount <= 2 && runningCount < 2,
-    turn: { mayShrink: () => true, shrinkMsLeft: () => Infinity, isContested: () => false },
-    choose: (number) => ({
-      plan: { cluster: { members: 1 }, steps: [number <= 2 ? read : put] },
-      onResult: () => (lastCase = number) === 10 && stop.abort(),
-    }),
-  });
-  expect(lastCase).toBe(10);
 });
 
 it('an exit long after the steps of an accepted one needs a full experiment', async () => {

@@ -8,7 +8,6 @@
 import { join } from 'node:path';
 
 import { rankOf } from '../../../models/check';
-import { listedNamesOf } from '../../../reports/diagnosis/listedDefects';
 import { beside } from '../../quiet';
 import type { Plan } from '../format/plan';
 import type { CaseResult } from '../run/caseResult';
@@ -17,7 +16,6 @@ import { titleOf } from '../run/titles';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import { Asides, type Origin } from './asides';
 import { compare, couldExplain, formIn, type Comparison } from './comparison';
-import { marksOf } from './conditions';
 import { needsRepeat } from './confirmation';
 import { unfinished, type Counterexample } from './defects';
 import { Investigation, type Budget, type Result } from './investigation';
@@ -197,7 +195,9 @@ export class Triage {
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
     const old = register.sharedLike(failure);
-    const isListed = this.listedNamesOf(work).some((name) => other?.listed?.includes(name));
+    const isListed = register
+      .listedNamesOf(work.result)
+      .some((name) => other?.listed?.includes(name));
     if (other)
       work.builds = await ask(work.found, { own, other }, { isNewSymptom: !old, isListed });
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
@@ -246,6 +246,10 @@ export class Triage {
     if (needsPlan(this.options.otherBuild!, found.failure)) return this.register.countsAgain(found);
     this.register.addShared(result, source);
     return true;
+  }
+
+  private isExcusedByName({ outcome, result }: Investigation, source: Source): boolean {
+    return outcome === 'confirmed' && this.register.addIfAccepted(result, source);
   }
 
   /** A failure that the accepted build does not have cannot be one of its accepted defects. */
@@ -331,24 +335,6 @@ export class Triage {
     });
     if (comparison.outcome === 'new') work.adopt(comparison.found);
     return comparison;
-  }
-
-  /** Records a panic that known.yaml accepts only by a name, which needs no further run. */
-  private isExcusedByName(work: Investigation, source: Source): boolean {
-    const { result, outcome } = work;
-    if (outcome !== 'confirmed' || !result.failure.crash?.isPanic) return false;
-    const { signature, formerSignature = signature } = this.register.findingOf(result);
-    const isAccepted = (name: string): boolean =>
-      this.options.earlier?.accepted?.includes(name) === true &&
-      !this.stored.some(({ names }) => names.includes(name));
-    if (![signature, formerSignature, ...this.listedNamesOf(work)].some(isAccepted)) return false;
-    this.register.add({ ...result, knownBy: 'name' }, source);
-    return true;
-  }
-
-  private listedNamesOf({ result, builds }: Investigation): readonly string[] {
-    const marks = marksOf(result.failure);
-    return listedNamesOf({ ...this.register.findingOf(result), marks, ...(builds && { builds }) });
   }
 
   /** Returns the stored defects that need a trigger for this failure, the likeliest first. */
