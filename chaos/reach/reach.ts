@@ -18,7 +18,7 @@ export async function runWithCoverage(
   mkdirSync(folder, { recursive: true });
   try {
     const report = await run(
-      target.kind === 'endpoints' ? target : { ...target, coverage: { folder } },
+      target.kind === 'endpoints' ? target : { ...target, coverage: folder },
     );
     const profile = mergedProfile(folder);
     if (profile.size === 0) return { ...report, reach: { lineCount: 0, files: [] } };

@@ -7,11 +7,6 @@ import type { Cluster, RunningCluster } from '../target';
 import { afterStart, withOverrides } from '../targets/clusterStart';
 import { GoCounters } from './goCounters';
 
-export interface Collection {
-  /** Each process writes the lines of a profile to its own file in this folder. */
-  readonly folder: string;
-}
-
 /** A member's counters end with its process, so it is sampled more often while it stops. */
 const intervalsMs = { usual: 2_000, stopping: 10 };
 
@@ -19,7 +14,7 @@ class Collector {
   private readonly reached = new Set<string>();
   private readonly counters = new GoCounters((blocks) => this.append(blocks, 0));
 
-  constructor(private readonly collection: Collection) {}
+  constructor(private readonly folder: string) {}
 
   sample(pid: number): void {
     try {
@@ -34,14 +29,15 @@ class Collector {
 
   private append(blocks: readonly string[], count: number): void {
     const text = blocks.map((block) => `${block} ${count}\n`).join('');
-    if (text !== '') appendFileSync(join(this.collection.folder, String(process.pid)), text);
+    if (text !== '') appendFileSync(join(this.folder, String(process.pid)), text);
   }
 }
 
 const collectors = new Map<string, Collector>();
 
-export function withCoverage(cluster: Cluster, collection: Collection): Cluster {
-  const collector = getOrInsert(collectors, collection.folder, () => new Collector(collection));
+/** Each process writes the lines of a profile to its own file in the folder. */
+export function withCoverage(cluster: Cluster, folder: string): Cluster {
+  const collector = getOrInsert(collectors, folder, () => new Collector(folder));
   return {
     ...afterStart(cluster, (running) => Promise.resolve(sampled(running, collector))),
     ...(cluster.flagChoices && { flagChoices: cluster.flagChoices.bind(cluster) }),

@@ -8,7 +8,7 @@ import {
   noteVariables,
 } from '../../src/runtime/secrets';
 import type { TlsOptions } from '../../src/client';
-import { withCoverage, type Collection } from '../reach/sampling';
+import { withCoverage } from '../reach/sampling';
 import type { Cluster } from '../target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
@@ -31,8 +31,8 @@ export type MemberRuntime = 'process' | 'container';
 interface StartOptions {
   /** Variables for each member, in addition to those it inherits. Default none. */
   readonly environment?: Environment;
-  /** Where the coverage of a Go store is collected. Default: it is not read. */
-  readonly coverage?: Collection;
+  /** The folder that collects the coverage of a Go store. Default: it is not read. */
+  readonly coverage?: string;
 }
 
 /** Settings of the reference store and of etcd. */
