@@ -18,7 +18,7 @@ export interface Job {
   readonly isAlone?: boolean;
   /** Whether the job goes on after its work while its slot has time left. Default false. */
   readonly isElastic?: boolean;
-  /** The part of the spare time that an elastic job gets, relative to the others. Default 1. */
+  /** Multiplies its part of the spare time, and the time kept for its first slice. Default 1. */
   readonly weight?: number | undefined;
   /** Whether the job is left out if it would not end in time. Default: it is started anyway. */
   readonly isOptional?: boolean;

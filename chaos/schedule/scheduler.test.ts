@@ -275,6 +275,13 @@ describe('a breadth-first run', () => {
     for (const { start, end } of spans) expect(end - start).toBeGreaterThanOrEqual(9);
   });
 
+  it('stops a slow part sooner for a part with more weight', async () => {
+    const heavy = { ...partOf('b', 'generated', 100)[0]!, seconds: 10, weight: 12 };
+    const options = { parts, isSerial: true, deadlineSeconds: 600 };
+    const spans = await spansOf([partOf('a', 'generated', 1_000)[0]!, heavy], options);
+    expect(spans.map(({ isStopped }) => isStopped)).toEqual([true, false]);
+  });
+
   it.each([
     ['the other parts have had their slices', 12, 1_000, 12],
     ['a slow part has run for a while', 500, 1_000, 30],

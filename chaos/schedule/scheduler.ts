@@ -161,7 +161,8 @@ export class Scheduler {
     const { parts, isSerial } = this.options;
     if (!parts || !isSerial) return;
     const shareSeconds = (this.endMs - this.startMs) / 1_000 / parts.length;
-    const owedSeconds = ({ seconds }: Job): number => Math.min(seconds, shareSeconds);
+    const owedSeconds = ({ seconds, weight = 1 }: Job): number =>
+      Math.min(seconds * weight, shareSeconds);
     const waiting = this.queue.filter(({ isFirstSlice }) => isFirstSlice);
     if (this.secondsLeft > sum(waiting.map(owedSeconds))) return;
     for (const [job, state] of this.running)
