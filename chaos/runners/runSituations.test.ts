@@ -367,11 +367,12 @@ describe('tests that do not fit the time budget', () => {
   });
 
   it.each([
-    ['include', 'saw nothing', noVerdict('busy'), 'situations/left-out'],
-    ['exclude', 'saw a timeout', unconfirmedVerdict('no event'), 'situations/one'],
-  ])('%s a compared test that %s, and had no time for a retry', async (_, __, judgement, id) => {
+    ['include', 'saw nothing', () => noVerdict('busy'), 'situations/left-out'],
+    ['exclude', 'saw a timeout', () => unconfirmedVerdict('no event'), 'situations/one'],
+    ['exclude', 'met a bug of ours', () => Promise.reject(new TypeError('a')), 'situations/one'],
+  ])('%s a compared test that %s, and had no time for a retry', async (_, __, script, id) => {
     const earlier = { plans: [], otherBuild: {} as never };
-    const tests = (reach: () => void) => [situation(() => (reach(), Promise.resolve(judgement)))];
+    const tests = (reach: () => void) => [situation(() => (reach(), Promise.resolve(script())))];
     const { results } = await runToDeadline(tests, {}, { earlier });
     expect(results.map((result) => result.id)).toEqual([id]);
   });

@@ -5,6 +5,7 @@ import { findingKinds, findingOf } from '../../models';
 import { rankOf } from '../../models/check';
 import { checkSingleKeys } from '../../models/rules/singleKeys';
 import { comparisonLines } from '../../reports';
+import { isInternalError } from '../../src/basics/internalError';
 import type { Operation } from '../../src/history';
 import { crashFinding, crashOf } from '../checks/crash';
 import { Random } from '../random';
@@ -14,6 +15,7 @@ import {
   hasResponse,
   hasTag,
   runTest,
+  suspiciousVerdict,
   noVerdict,
   Unsupported,
   violation,
@@ -83,7 +85,8 @@ export async function runSituation(
     onNotice: (text) => options.onNotice?.(`${name}: ${text}`),
   });
   const { stop, stage } = run;
-  const judgement = verdictOf(run);
+  const isInterrupted = stop !== undefined && options.signal?.aborted === true;
+  const judgement = verdictOf(run, isInterrupted);
   const failure = judgement.verdict === 'fail' ? judgement : undefined;
   const violations = failure ? [failure, ...(failure.others ?? [])] : [];
   const exits = failure?.findings ? [] : (stage?.crashes ?? []);
@@ -96,17 +99,19 @@ export async function runSituation(
     failures: failure?.findings ?? violations.map((one) => failureOf(situation, stage!, one)),
     crashes: crashes.map((exit) => crashIn(situation, stage!, exit, logs.get(exit))),
     failedToStart: stage === undefined && stop?.verdict === 'unknown',
-    isInterrupted: stop !== undefined && options.signal?.aborted === true,
+    isInterrupted,
     seconds: (performance.now() - startMs) / 1_000,
   };
 }
 
-function verdictOf(run: TestRun<TestVerdict>): TestVerdict {
+function verdictOf(run: TestRun<TestVerdict>, isInterrupted: boolean): TestVerdict {
   // A member that cannot bind its port is down through no fault of the store.
   const portless = run.stage?.unexpectedExits.find(hasLostPort);
   if (portless) return noVerdict(`another program took a port of ${portless.member}`);
   const { stop } = run;
   if (stop === undefined) return run.result;
+  // A bug of ours may have hidden a failure, so neither a retry nor the deadline excuses it.
+  if (isInternalError(stop.error) && !isInterrupted) return suspiciousVerdict(stop.reason);
   // Keep only the first line; the rest is the logs of members that did not start.
   return stop.verdict === 'skipped'
     ? { verdict: 'skipped', reason: stop.error.message.split('\n', 1)[0]! }
