@@ -60,7 +60,7 @@ const DERIVED_EVERY = 9;
 const DOUBTS_MAX = 12;
 /** A breadth-first search has done its first slice after this many cases. */
 const SLICE_CASES = 20;
-/** So many cases that a pass still needs may run although the machine has no room. */
+/** So many cases that a pass still needs may run as if no examination took any room. */
 const OWED_CASES_AT_ONCE = 2;
 /** However little time is left, a failure gets a few runs. */
 const SHRINK_MS_MIN = 3_000;
@@ -212,9 +212,10 @@ export class Search {
   private owedCase(): Promise<void> | undefined {
     const { cases, turn, hasRoom, signal } = this.options;
     const isOwed = typeof cases === 'number' && this.startedCount - this.doubts.length < cases;
-    const mayStart =
-      turn && hasRoom && !signal.aborted && this.runningCaseCount < OWED_CASES_AT_ONCE;
-    return isOwed && mayStart && this.needsCase ? this.runCase(++this.startedCount) : undefined;
+    if (!turn || !isOwed || !this.needsCase || signal.aborted) return undefined;
+    const count = this.runningCaseCount;
+    const mayStart = count < OWED_CASES_AT_ONCE && hasRoom?.(count);
+    return mayStart ? this.runCase(++this.startedCount) : undefined;
   }
 
   /** In a breadth-first search, the failures share the time that is left. */

@@ -83,7 +83,7 @@ it('an examination that takes all room does not stop the cases that a pass needs
     cases: 10,
     signal: stop.signal,
     // There is room for the first cases and for one examination, which then never ends.
-    hasRoom: (runningCount) => readCount <= 2 && runningCount < 2,
+    hasRoom: (runningCount) => runningCount < (readCount <= 2 ? 2 : 1),
     turn: { mayShrink: () => true, shrinkMsLeft: () => Infinity, isContested: () => false },
     choose: (number) => ({
       plan: { cluster: { members: 1 }, steps: [number <= 2 ? read : put] },
@@ -91,4 +91,16 @@ it('an examination that takes all room does not stop the cases that a pass needs
     }),
   });
   expect(lastCase).toBe(10);
+});
+
+it('a machine without free memory runs one case at a time, whatever a pass needs', async () => {
+  const store = storeWith();
+  let [runningCount, mostAtOnce] = [0, 0];
+  const run: Runner['run'] = (plan, options) => {
+    mostAtOnce = Math.max(mostAtOnce, ++runningCount);
+    return store.run(plan, options).finally(() => runningCount--);
+  };
+  const turn = { mayShrink: () => true, shrinkMsLeft: () => Infinity, isContested: () => false };
+  await job({ run }, [put], { cases: 4, hasRoom: () => false, turn });
+  expect(mostAtOnce).toBe(1);
 });
