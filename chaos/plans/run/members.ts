@@ -135,7 +135,7 @@ export class Members {
   }
 
   private async stop(members: readonly number[]): Promise<void> {
-    const { cluster, names } = this.scene;
+    const { cluster, names, signal } = this.scene;
     // A member may have exited earlier as its plan allows, for example on a damaged file.
     const logs = members.map((member) => {
       const name = names[member]!;
@@ -145,7 +145,8 @@ export class Members {
     const stopping = this.forEach(members, (name) => cluster.stop(name, 2 * STOP_MS));
     let hasExited = false;
     void Promise.allSettled([stopping]).then(() => (hasExited = true));
-    if (await pollUntil(() => hasExited, { limitMs: STOP_MS, intervalMs: 10 })) await stopping;
+    if (await pollUntil(() => hasExited, { limitMs: STOP_MS, intervalMs: 10, signal }))
+      await stopping;
     for (const { name, newPanic } of logs) {
       const failure = failureOfPanic(name, newPanic(), 'during a graceful stop');
       if (failure !== undefined) throw new CaseFailure(failure);

@@ -64,7 +64,7 @@ export class Scene {
   constructor(
     readonly cluster: RunningCluster,
     readonly sender: Sender,
-    private readonly signal: AbortSignal,
+    readonly signal: AbortSignal,
     readonly patienceMs: number,
     readonly audit?: WireAudit,
     readonly observer?: Omit<Observer, 'tap'>,
