@@ -216,14 +216,14 @@ describe('updating known.yaml', () => {
     [{ traits: ['snapshot', 'power'] }, false],
     [
       {
-        traits: ['power'],
+        traits: ['power', 'lost rename:member/snap/db'],
         crash: { process: 'm1', exit: '2', function: 'membership.UpdateAttributes' },
       },
       true,
     ],
     [
       {
-        traits: ['kill'],
+        traits: ['power', 'snapshot'],
         crash: { process: 'm1', exit: '2', function: 'membership.UpdateAttributes' },
       },
       false,

@@ -51,7 +51,8 @@ export const listedDefects: readonly ListedDefect[] = [
       crash === undefined
         ? hasAll(traits, 'catch-up', 'power') ||
           (hasAll(traits, 'snapshot') && hasAll(neededFaults, 'power'))
-        : crash.function?.endsWith('.UpdateAttributes') === true && hasAll(traits, 'power'),
+        : crash.function?.endsWith('.UpdateAttributes') === true &&
+          hasAll(traits, 'lost rename:member/snap/db'),
   },
   {
     id: 'etcd:power-failure-in-restart',

@@ -43,6 +43,8 @@ export class FaultSteps {
   readonly resolved = new Map<Step, Step>();
   /** What was unsynced at the last power failure. */
   unsynced: Unsynced | undefined;
+  /** The labels of the changes that the power failures have undone. */
+  readonly lost = new Set<string>();
   /** The state of a member just before a fault that the next step heals. */
   private before: { readonly contents: Contents; readonly witness: number } | undefined;
 
@@ -258,6 +260,7 @@ export class FaultSteps {
   }
 
   private resolve(step: Step, resolved: Step, states: readonly BuiltState[]): void {
+    for (const { label } of states.flatMap(({ losses }) => losses)) this.lost.add(label);
     if (states.length !== 1) return;
     this.resolved.set(step, resolved);
     this.unsynced = states[0]!.unsynced;

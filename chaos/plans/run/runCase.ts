@@ -431,6 +431,12 @@ class Case {
     const offence = failure.crash
       ? offenceOfCrash(failure.crash)
       : { sinceMs, logText: failure.logText, correct };
-    return { failure, script: scriptOf(transcript, { ...offence, untilMs }) };
+    const script = scriptOf(transcript, { ...offence, untilMs });
+    // An accepted panic is not shrunk, so only these losses can tell one cause from another.
+    const traits = [...this.faultSteps.lost].map((label) => `lost ${label}`);
+    return {
+      failure: failure.crash && traits.length > 0 ? { ...failure, traits } : failure,
+      script,
+    };
   }
 }
