@@ -11,12 +11,14 @@ import { placeOf } from '../../reports/checkNames';
 import { defectsListedFor } from '../../reports/diagnosis/listedDefects';
 import { isInternalError } from '../../src/basics/internalError';
 import { UsageError } from '../../src/runtime/command/usageError';
+import type { FeatureName } from '../plans/draw/features';
 import { readPlan } from '../plans/format/planFile';
 import type { Announce } from '../schedule/announcer';
 import { OutOfTime } from '../stage/errors';
 import type { EarlierDefects } from '../stage/test';
 import { withoutUsers, type TargetChoice } from '../targets/makeTarget';
 import { openBuild, otherSide, type Build, type BuildOptions, type Pair, type Side } from './build';
+import { featureResult, lostFeatures, SURVEY } from './lostFeatures';
 import { compareResponses, type ComparedResponses } from './responses';
 import { comparedWithItself, notComparedResult, withComparison } from './results';
 import { sequentialPlans } from './sequentialPlans';
@@ -46,6 +48,8 @@ export interface BaselineOptions extends BuildOptions {
   readonly deadlineSeconds: number | undefined;
   /** Whether the tests end with long ones, which the baseline may have to repeat. Default false. */
   readonly hasLongTests?: boolean;
+  /** Whether a feature that only the baseline serves is a failure. Default false. */
+  readonly comparesFeatures?: boolean;
   readonly earlier: EarlierDefects;
   /** How many plans are drawn to compare responses. */
   readonly planCount: number;
@@ -111,6 +115,7 @@ class Comparison {
   private readonly stopping = new AbortController();
   private readonly signal: AbortSignal;
   private readonly trials: Trials;
+  private readonly lost: readonly FeatureName[];
   private rerunCount = 0;
   private isTesting = false;
 
@@ -123,6 +128,8 @@ class Comparison {
     this.signal = AbortSignal.any([options.signal, this.stopping.signal]);
     // Every waiting request adds listeners to this signal.
     setMaxListeners(0, this.signal);
+    const { target, baseline } = builds;
+    this.lost = options.comparesFeatures ? lostFeatures(target.scope, baseline.scope) : [];
     this.trials = new Trials({
       builds,
       rerun: (side, only) => this.rerun(side, only),
@@ -141,8 +148,11 @@ class Comparison {
     const comparing = this.compareResponses();
     const compared = Promise.allSettled([comparing]);
     try {
+      const lost = this.featureResults(this.builds.target);
+      await this.beginTrials(SURVEY, lost);
       const report = await this.test('target', options.hasLongTests ? 'withLongTests' : 'target');
-      const results = { target: options.markKnown(report), baseline: [] as Results };
+      const all = { ...report, properties: [...report.properties, ...lost] };
+      const results = { target: options.markKnown(all), baseline: [] as Results };
       await trials.decide(results);
       const responses = await comparing;
       results.baseline = await this.searchBaseline();
@@ -207,6 +217,10 @@ class Comparison {
     return this.trials.settled();
   }
 
+  private featureResults({ scope }: Build): Results {
+    return this.lost.map((name) => featureResult(scope, name));
+  }
+
   private async searchBaseline(): Promise<Results> {
     const { directory, seed, progress, markKnown } = this.options;
     if (this.signal.aborted || (this.secondsFor('baseline') ?? Infinity) < BASELINE_SECONDS_MIN)
@@ -235,10 +249,14 @@ class Comparison {
   }
 
   private async rerun(side: Side, only: Results): Promise<Results> {
-    const { targets, runTests } = this.options;
+    const { targets, runTests, profile } = this.options;
     const directory = join(this.scratch, `run-${++this.rerunCount}`);
     const run = { side, target: targets[side], directory, signal: this.signal, only };
     try {
+      if (placeOf(only[0]!) === SURVEY)
+        return this.featureResults(
+          await openBuild(run.target, { profile, directory, signal: run.signal }),
+        );
       return (await runTests({ ...run, deadlineSeconds: undefined, earlier: undefined }))
         .properties;
     } catch (error) {

@@ -105,6 +105,14 @@ it("a defect that is listed for the baseline's release is old only if it is rare
   expect(await trialsOf({ target: 'x', baseline: '.' }, listed)).toEqual(['regression', 'fail']);
 });
 
+it('a listed race is not excused if the baseline gave no verdict', async () => {
+  const listed = { ...lost, signature: 'watch-ids-used-again', plan };
+  expect(await trialsOf({ target: 'x.....', baseline: '?' }, listed)).toEqual([
+    'untried',
+    'unknown',
+  ]);
+});
+
 it.each([
   ['has passed', 'x.', 'both', 'ok'],
   ['has failed', 'xx', 'untried', 'unknown'],

@@ -15,11 +15,12 @@ import { groupBy } from '../../src/basics/lists';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
 import type { Ground } from '../plans/run/ground';
-import { chanceLimits, compareBuilds, isRare, noRuns, withRun } from '../plans/triage/rates';
+import { chanceLimits, compareBuilds, isOldRace, noRuns, withRun } from '../plans/triage/rates';
 import { hasFailed, replayOnce, type Replayed } from '../plans/triage/replay';
 import { rowsOf } from '../validate/rows';
 import { pause, settleAll } from '../wait';
 import { allSettled, otherSide, Turns, type Build, type Pair, type Side } from './build';
+import { SURVEY } from './lostFeatures';
 
 type Results = readonly PropertyResult[];
 
@@ -52,14 +53,19 @@ interface Suspect {
 /** A failure that only the target has shown gets `patient` runs, or all the time that is left. */
 const planRuns = { usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
 const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
-/** While there is time, a plan is rare only if at most one in this many runs fails. */
-const RARE_ONE_IN = 5;
+/** While there is time, a failure gets this many runs before it counts as rare. */
+const RARE_RUNS_MIN = 5;
 const sides = ['baseline', 'target'] as const;
 
 type RunLimits = typeof checkRuns;
 
 /** How many reruns of these short tests each build gets at once. All others run one at a time. */
-const rerunsAtOnce: Readonly<Record<string, number>> = { api: 5, slowRows: 5, situations: 1 };
+const rerunsAtOnce: Readonly<Record<string, number>> = {
+  api: 5,
+  slowRows: 5,
+  situations: 1,
+  [SURVEY]: 1,
+};
 
 export class Trials {
   private readonly suspects = new Map<string, Suspect>();
@@ -134,7 +140,7 @@ export class Trials {
     const chanceMax = chanceLimits[finder === 'target' ? 'regression' : 'fixed'];
     suspect.outcome = compareBuilds(own, other, chanceMax, limits.failuresMin);
     if (suspect.outcome === 'only' && finder === 'target') onRegression(finding.title);
-    if (suspect.issue && own.runs >= RARE_ONE_IN * Math.max(1, own.failures)) return false;
+    if (suspect.issue && own.runs >= RARE_RUNS_MIN && isOldRace(own, other)) return false;
     onProgress(`run ${other.runs + 1} on both builds: ${finding.title}`);
     const patientMax = hasDeadline ? Infinity : limits.patient;
     const runsMax = finder === 'target' && other.failures === 0 ? patientMax : limits.usual;
@@ -164,7 +170,7 @@ export class Trials {
     while (this.isOpen(suspect, planRuns)) {
       // A plan that does not fail again must not take the time of the tests that are still running.
       const testing = AbortSignal.any([this.testsEnd.signal, signal]);
-      const neverFails = tallies[finder].failures === 0 && tallies[finder].runs >= RARE_ONE_IN;
+      const neverFails = tallies[finder].failures === 0 && tallies[finder].runs >= RARE_RUNS_MIN;
       if (neverFails && !testing.aborted) await once(testing, 'abort');
       await allSettled([run(other), run(finder)], signal);
       // Another runner has found this defect, and the checks of a plan may not see it.
@@ -272,7 +278,7 @@ function trialOf(suspect: Suspect, isInBoth: boolean): Trial {
     return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
   if (isInBoth || tallies[otherSide(finder)].failures > 0) return { ...trial, outcome: 'both' };
   // A slow plan may have had time for only one replay, whose pass shows that it is a race.
-  if (issue && isRare(tallies.target))
+  if (issue && isOldRace(tallies.target, tallies.baseline))
     return { ...trial, outcome: 'both', reason: `the baseline's release has the race ${issue}` };
   const isRace = tallies.baseline.runs > 0 && tallies.target.failures < tallies.target.runs;
   const why =

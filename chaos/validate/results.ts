@@ -65,10 +65,16 @@ function failureOfLostRow(row: Row, outcome: Outcome, profile: ProfileName): Pro
   return { finding: { ...finding, signature: `${finding.signature}:unsupported` }, lines };
 }
 
-/** A store may reject a row as unsupported, unless the row is `lost`: another build serves it. */
+/** A store may reject a row as unsupported, unless another build serves it. */
+export interface LostRows {
+  readonly rows: readonly Row[];
+  /** Why the other build could not be asked about every rejected row. */
+  readonly doubt?: string | undefined;
+}
+
 export function resultsOfTable(
   { table, outcomes, incidents }: Validated,
-  lost: readonly Row[] = [],
+  lost: LostRows = { rows: [] },
 ): readonly CheckResult[] {
   const { findings, profile, stopReason } = table;
   const evidence = {
@@ -77,7 +83,7 @@ export function resultsOfTable(
   const all = [
     ...incidents,
     ...[...outcomes].flatMap((one) => failureOfRow(...one, profile) ?? []),
-    ...lost.map((row) => failureOfLostRow(row, outcomes.get(row)!, profile)),
+    ...lost.rows.map((row) => failureOfLostRow(row, outcomes.get(row)!, profile)),
   ];
   const distinct = [...groupBy(all, ({ finding }) => finding.signature).values()];
   const results = distinct.map(([first], i) => {
@@ -87,9 +93,12 @@ export function resultsOfTable(
       ...withSteps(lines),
     });
   });
-  if (stopReason === undefined)
+  const reason =
+    stopReason === undefined
+      ? lost.doubt
+      : `only ${outcomes.size} of ${findings.length} rows were tested; ${stopReason}`;
+  if (reason === undefined)
     return results.length > 0 ? results : [passed(behavioursCheck, evidence)];
-  const reason = `only ${outcomes.size} of ${findings.length} rows were tested; ${stopReason}`;
   return [
     ...results,
     inconclusive(numbered(behavioursCheck, results.length + 1), evidence, reason),

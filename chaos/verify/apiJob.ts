@@ -6,7 +6,13 @@ import type { Slot } from '../schedule/job';
 import type { Scheduler } from '../schedule/scheduler';
 import { stopReasonOf } from '../stage';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
-import { API, behavioursCheck, failureOfRow, resultsOfTable } from '../validate/results';
+import {
+  API,
+  behavioursCheck,
+  failureOfRow,
+  resultsOfTable,
+  type LostRows,
+} from '../validate/results';
 import { rowsOf, type Row } from '../validate/rows';
 import {
   validateFully,
@@ -69,25 +75,33 @@ export class ApiJob {
       void Promise.resolve(announce(API, this.finished)).then(() => tried.abort());
       await pause(TRIALS_MS_MAX, AbortSignal.any([signal, tried.signal]));
     } catch (error) {
-      const reason = signal.aborted
-        ? stopReasonOf(signal)
-        : (error as Error).message.split('\n', 1)[0]!;
-      this.finished = [inconclusive(behavioursCheck, {}, reason)];
+      this.finished = [inconclusive(behavioursCheck, {}, reasonOf(error as Error, signal))];
     }
   }
 
   /** The other parts leave out what a store rejects, so only the table can notice such a loss. */
-  private async lostRows({ outcomes }: Validated, signal: AbortSignal): Promise<readonly Row[]> {
+  private async lostRows({ outcomes }: Validated, signal: AbortSignal): Promise<LostRows> {
     const { profile = 'etcd', earlier, isRerun } = this.options;
     const rejected = [...outcomes]
       .filter(([row, one]) => one.result === 'unsupported' && !failureOfRow(row, one, profile))
       .map(([row]) => row);
-    if (isRerun) return rejected;
-    if (earlier?.otherBuild === undefined || rejected.length === 0) return [];
+    if (isRerun) return { rows: rejected };
+    if (earlier?.otherBuild === undefined || rejected.length === 0) return { rows: [] };
     const { choice, side } = earlier.otherBuild;
-    const { table } = await this.validate(choice, rejected, join(API, side), signal);
-    const served = table.findings.filter(({ result }) => ['works', 'differs'].includes(result));
-    return rejected.filter((row) => served.some(({ what }) => what === row.what));
+    const unasked = `the ${side} did not say whether it supports what this build rejects`;
+    try {
+      const { table } = await this.validate(choice, rejected, join(API, side), signal);
+      const served = table.findings.filter(({ result }) => ['works', 'differs'].includes(result));
+      // Without an incident, a row is untested only if that build lacks what the row needs.
+      const untested = table.findings.find(({ result }) => result === 'notTested');
+      const reason = table.stopReason ?? (table.incidents[0] && untested?.how);
+      return {
+        rows: rejected.filter((row) => served.some(({ what }) => what === row.what)),
+        doubt: reason && `${unasked}: ${reason}`,
+      };
+    } catch (error) {
+      return { rows: [], doubt: `${unasked}: ${reasonOf(error as Error, signal)}` };
+    }
   }
 
   private async validate(
@@ -103,4 +117,8 @@ export class ApiJob {
     const only = rows.map(({ what }) => what);
     return validateFully({ cluster, profile, only, directory, signal, ...listeners });
   }
+}
+
+function reasonOf({ message }: Error, signal: AbortSignal): string {
+  return signal.aborted ? stopReasonOf(signal) : message.split('\n', 1)[0]!;
 }

@@ -14,7 +14,7 @@ import { programEnvironment } from '../../chaos/targets/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
 import { nothing } from '../../chaos/verify/amounts';
 import { narrowed } from '../../chaos/verify/narrowing';
-import type { RunReport } from '../../reports';
+import { overallVerdict, type RunReport } from '../../reports';
 import { op } from '../history';
 
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');
@@ -22,8 +22,11 @@ const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-baseline-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));
 
 /** Writes a script that runs the etcd on PATH with more flags, and returns its target. */
-function etcdWith(name: string, flags: string): string {
-  writeFileSync(join(DIRECTORY, name), `#!/bin/sh\nexec etcd "$@" ${flags}\n`, { mode: 0o755 });
+function etcdWith(name: string, flags: string, atStart = ''): string {
+  const hook = `case "$*" in *--data-dir*) ${atStart};; esac`;
+  writeFileSync(join(DIRECTORY, name), `#!/bin/sh\n${hook}\nexec etcd "$@" ${flags}\n`, {
+    mode: 0o755,
+  });
   return `etcd:./${name}`;
 }
 
@@ -51,6 +54,7 @@ const { signal } = new AbortController();
 
 const good = etcdWith('good', '');
 const broken = etcdWith('broken', '--max-txn-ops=1');
+etcdWith('short-lived', '', 'mkdir "$0.started" 2>/dev/null || exit 1');
 writePlan('txn.json', op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }));
 // This request is too long and repeats a key, so a build may reject it for either reason.
 writePlan('invalid.json', op.txn({ success: Array.from({ length: 129 }, () => op.put('a', '1')) }));
@@ -98,9 +102,7 @@ describeWithEtcd('a comparison with a baseline', () => {
   }, 600_000);
 
   it('is inconclusive if the target fails only its first start', () => {
-    const once = 'case "$*" in *--data-dir*) mkdir "$0.started" 2>/dev/null && exit 1;; esac';
-    const script = `#!/bin/sh\n${once}\nexec etcd "$@"\n`;
-    writeFileSync(join(DIRECTORY, 'late'), script, { mode: 0o755 });
+    etcdWith('late', '', 'mkdir "$0.started" 2>/dev/null && exit 1');
     expect(chaos(`--plan txn.json --target etcd:./late --baseline ${good}`).status).toBe(2);
   }, 600_000);
 
@@ -128,11 +130,14 @@ describeWithEtcd('a comparison with a baseline', () => {
   }, 600_000);
 
   it.each([
-    ['good', [{ title: expect.stringContaining('nested') as string, outcome: 'regression' }]],
-    ['broken', []],
+    ['table', 'good', 'fail', ['api:transactions-transactions-within-transactions:unsupported']],
+    ['table', 'broken', 'ok', []],
+    ['table', 'short-lived', 'unknown', []],
+    ['survey', 'good', 'fail', ['unsupported:nesting', 'unsupported:data']],
+    ['survey', 'broken', 'ok', []],
   ])(
-    'in verify tries an unsupported row only if the baseline (%s) serves it',
-    async (name, findings) => {
+    'by the %s of what the target rejects, with a %s baseline, gives %s',
+    async (method, name, verdict, regressions) => {
       const progress = { update: () => undefined, line: () => undefined };
       const shared = { profile: 'etcd', seed: '', signal, progress } as const;
       const amounts = {
@@ -145,15 +150,16 @@ describeWithEtcd('a comparison with a baseline', () => {
       const work = {
         ...shared,
         amounts,
-        rows: ['nested transactions'],
+        rows: ['put and get', ...(method === 'table' ? ['nested transactions'] : [])],
         workloads: [],
         clients: 1,
         simulate: jest.fn(),
       };
-      const { baseline } = await runWithBaseline({
+      const { baseline, properties } = await runWithBaseline({
         ...shared,
         targets: { target: etcd('broken'), baseline: etcd(name) },
-        directory: join(DIRECTORY, `verify-${name}`),
+        directory: join(DIRECTORY, `${method}-${name}`),
+        comparesFeatures: method === 'survey',
         deadlineSeconds: undefined,
         earlier: { plans: [] },
         planCount: 0,
@@ -162,7 +168,10 @@ describeWithEtcd('a comparison with a baseline', () => {
         runTests: (run) =>
           verify(run.only ? narrowed({ ...work, ...run }, run.only) : { ...work, ...run }, ''),
       });
-      expect(baseline!.findings).toMatchObject(findings);
+      expect(baseline!.findings).toMatchObject(
+        regressions.map((signature) => ({ signature, outcome: 'regression' })),
+      );
+      expect(overallVerdict(properties)).toBe(verdict);
     },
     600_000,
   );

@@ -6,10 +6,12 @@ import { join } from 'node:path';
 import { findingKinds } from '../../../models';
 import { op } from '../../../src/history';
 import type { Step } from '../format/plan';
+import { unrunCase } from '../run/caseResult';
 import type { Failure } from '../run/failure';
 import { findingOfDefect } from '../search/results';
 import { Search } from '../search/search';
 import { stubGround, type StubDefect } from '../search/testing';
+import type { Runner } from './replay';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-builds-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -26,13 +28,16 @@ const failsAt =
 
 async function compare(
   target: StubDefect,
-  baseline: StubDefect,
+  baseline: StubDefect | 'no verdict',
   cases: readonly Step[][],
   { isAccepted = false, listed = [] as string[], failure = loss } = {},
 ) {
   const runs = { target: 0, baseline: 0, controls: 0 };
   const runsAtNotice: number[] = [];
-  const old = stubGround(baseline, failure, undefined, () => runs.baseline++);
+  const old: Runner =
+    baseline === 'no verdict'
+      ? { run: () => Promise.resolve(unrunCase('no start')) }
+      : stubGround(baseline, failure, undefined, () => runs.baseline++);
   const search = new Search({
     findingOf: findingOfDefect,
     ground: stubGround(target, failure, undefined, () => runs.target++),
@@ -114,3 +119,11 @@ it.each([
     ]);
   },
 );
+
+it('a listed race is not excused if the baseline gives no verdict', async () => {
+  let count = 0;
+  const once: StubDefect = () => (count++ === 0 ? 'wrong' : undefined);
+  const failure = { ...loss, symptom: 'shared-peer-url' } as const;
+  const options = { listed: ['etcd:rejected-peer-url'], failure };
+  expect((await compare(once, 'no verdict', [[compact]], options)).found).toEqual([' compact']);
+});

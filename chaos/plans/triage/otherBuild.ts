@@ -8,7 +8,7 @@ import { settleAll } from '../../wait';
 import type { Failure } from '../run/failure';
 import { needsRepeat, type Recurrence } from './confirmation';
 import type { Counterexample } from './defects';
-import { alwaysFails, chanceLimits, compareBuilds, isRare, noRuns, withRun } from './rates';
+import { alwaysFails, chanceLimits, compareBuilds, isOldRace, noRuns, withRun } from './rates';
 import { hasFailed, replayOnce, type Runner } from './replay';
 
 export interface OtherBuild extends Runner {
@@ -59,7 +59,7 @@ export async function ask(
     await settleAll(Array.from({ length: PAIRS_AT_ONCE }, () => [run('other'), run('own')]).flat());
     const outcome = compareBuilds(tallies.own, tallies.other, chanceLimits.regression, 2);
     if (outcome !== undefined) return { outcome, ...tallies };
-    if (isListed && isRare(tallies.own)) return { outcome: 'both', ...tallies };
+    if (isListed && isOldRace(tallies.own, tallies.other)) return { outcome: 'both', ...tallies };
     if (tallies.own.failures === 0 || tallies.other.runs === 0) break;
   }
   const isReal = tallies.own.failures > 0 || !needsRepeat(found.failure);

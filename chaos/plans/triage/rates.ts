@@ -21,9 +21,12 @@ export function alwaysFails({ runs, failures }: Tally): boolean {
   return runs > 0 && failures === runs;
 }
 
-/** Whether at most a third of the runs failed. A listed defect then is no worse than it was. */
-export function isRare({ runs, failures }: Tally): boolean {
-  return runs > 0 && runs >= 3 * failures;
+/**
+ * Whether a defect that is listed for the other build is still a race: at most a third of its runs
+ * fail. If that build cannot run the plan, the plan may be a new way to reach the defect.
+ */
+export function isOldRace(own: Tally, other: Tally): boolean {
+  return other.runs > 0 && own.runs > 0 && own.runs >= 3 * own.failures;
 }
 
 function rateOf({ runs, failures }: Tally): number {

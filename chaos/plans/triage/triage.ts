@@ -195,11 +195,10 @@ export class Triage {
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
     const old = register.sharedLike(failure);
-    const isListed = register
-      .listedNamesOf(work.result)
-      .some((name) => other?.listed?.includes(name));
-    if (other)
+    if (other) {
+      const isListed = register.listedNamesOf(work.result).some((id) => other.listed?.includes(id));
       work.builds = await ask(work.found, { own, other }, { isNewSymptom: !old, isListed });
+    }
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);

@@ -171,6 +171,7 @@ export async function runChaos(
       planCount: planCounts[options.quick || options.short ? 'short' : 'usual'],
       planFile: options.plan,
       diff: options.diff,
+      comparesFeatures: names.includes(EXPLORE) && options.plan === undefined,
       hasLongTests: selected.some(({ tests }) => !hasTag(tests[0]!, 'timed')),
       directory,
       earlier: context.earlier,
