@@ -185,9 +185,13 @@ export interface Finding extends FindingDetails {
   readonly effect?: string;
 }
 
-/** Whether a defect loses data or stops a member. */
-export function isSevere({ category, crash }: Pick<Finding, 'category' | 'crash'>): boolean {
-  return category === 'data' || (crash !== undefined && !crash.hasSurvived);
+/** Whether a defect loses data or stops a member, by a crash or a hang. */
+export function isSevere({
+  kind,
+  category,
+  crash,
+}: Pick<Finding, 'kind' | 'category' | 'crash'>): boolean {
+  return category === 'data' || kind === 'hang' || (crash !== undefined && !crash.hasSurvived);
 }
 
 /** Builds a finding from its kind and details. A check can be passed as the kind. */

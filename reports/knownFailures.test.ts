@@ -205,6 +205,8 @@ describe('updating known.yaml', () => {
   it('also adds all defects that are listed for this etcd release, and no other', () => {
     const ids = parseKnownFailures(entriesOf(onEtcd())).map(({ finding }) => finding);
     expect(ids).toEqual(expect.arrayContaining(['etcd-io/etcd#17780', 'etcd:reused-watch-id']));
+    // This one needs a single member, which the searches of every run start.
+    expect(ids).toContain('etcd-io/etcd#12578');
     expect(ids).not.toContain('etcd-io/etcd#14685');
     expect(ids).not.toContain('etcd:rejected-peer-url');
   });

@@ -87,8 +87,9 @@ function expectedIssues(
   today: string,
 ): readonly KnownFailure[] {
   if (properties.some(({ origin }) => origin !== undefined) || hasTargets(properties)) return [];
-  const issues = upstreamIssues.flatMap(({ id, title, panics }) => {
-    const upstream = upstreamOf([{ id }], target);
+  const issues = upstreamIssues.flatMap(({ id, title, panics, deployment }) => {
+    // The searches start clusters of several sizes, whatever size the report names.
+    const upstream = upstreamOf([{ id }], target, deployment?.memberCount);
     if (upstream === undefined || upstream.condition !== undefined) return [];
     return { id, title: panics === undefined ? title : 'a crash' };
   });

@@ -13,6 +13,7 @@ import { emptyReport } from '../report';
 import { withComparison } from './results';
 
 const lost = findingOf(findingKinds.lost, { observed: 'gone' });
+const hang = findingOf(findingKinds.hang, { observed: 'silent' });
 const missed = findingOf(findingKinds.missed, { observed: 'none', neededFaults: ['pause'] });
 const responses = {
   changes: [],
@@ -60,6 +61,7 @@ function threeNights(sinceAccepted: string[] | undefined, ...all: [Finding, Tria
 it.each([
   ['a regression', FLAGS, missed, 'regression', ['fail', 'fail', 'fail']],
   ['an old loss', FLAGS, lost, 'both', ['fail', 'ok', 'ok']],
+  ['an old hang', FLAGS, hang, 'both', ['fail', 'ok', 'ok']],
   ['another old defect', FLAGS, missed, 'both', ['ok', 'ok', 'ok']],
   ['an old loss and an ordinary baseline', undefined, lost, 'both', ['ok', 'ok', 'ok']],
 ] as const)('nights with %s have the right verdicts', (_, since, finding, outcome, expected) => {

@@ -11,7 +11,7 @@ import { Trials } from './trials';
 /** `x` is a run with the defect, `.` one without it, and `?` one without a verdict. */
 type Patterns = Record<Side, string>;
 
-const check = { id: 'situations/a', title: 'a', evidence: {} };
+const check = { id: 'situations/crash-points', title: 'a', evidence: {} };
 const lost = findingOf(findingKinds.lost, { observed: 'gone' });
 const shows = {
   signature: 'lost',
@@ -42,7 +42,7 @@ async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = f
     const run = () => Promise.resolve(outcomes[next(side) as 'x']);
     return {
       scope: { features: new Map([[1, []]]), flags: [] },
-      report: { name: 'etcd', version: '3.7.5' },
+      report: { name: 'etcd', version: '3.7.5', memberCount: 1 },
       groundUntil: () => ({ run }),
     } as unknown as Build;
   };
@@ -104,6 +104,18 @@ it("a defect that is listed for the baseline's release is old only if it is rare
   expect(await trialsOf({ target: 'x.....', baseline: '.' }, listed)).toEqual(['both', 'ok']);
   expect(await trialsOf({ target: 'x', baseline: '.' }, listed)).toEqual(['regression', 'fail']);
 });
+
+it.each([
+  [1, 'both'],
+  [3, 'untried'],
+])(
+  'a race that is listed for one member, but shows with %i, is %s',
+  async (clusterSize, expected) => {
+    const details = { observed: 'silent', traits: ['first-start'], counts: { clusterSize } };
+    const once = { target: 'x'.padEnd(200, '.'), baseline: '.' };
+    expect((await trialsOf(once, findingOf(findingKinds.hang, details)))[0]).toBe(expected);
+  },
+);
 
 it('a listed race is not excused if the baseline gave no verdict', async () => {
   const listed = { ...lost, signature: 'watch-ids-used-again', plan };

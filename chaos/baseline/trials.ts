@@ -10,7 +10,7 @@ import type { PropertyResult } from '../../reports';
 import type { Tally, Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
 import { defectsListedFor } from '../../reports/diagnosis/listedDefects';
-import { candidateIssues, upstreamOf } from '../../reports/diagnosis/upstream';
+import { candidateIssues, clusterSizeOf, upstreamOf } from '../../reports/diagnosis/upstream';
 import { groupBy } from '../../src/basics/lists';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
@@ -234,9 +234,13 @@ function isSame({ finding }: PropertyResult, { signature }: Finding): boolean {
 
 /** Returns the name under which we list a failure's defect for the release of a build. */
 function listedIn({ report }: Build, failure: PropertyResult): string | undefined {
-  const upstream = upstreamOf(candidateIssues(checkIdOf(failure), failure.finding!), report);
+  const finding = failure.finding!;
+  // The report of a build has the size of its survey, which says nothing about this failure.
+  const { memberCount: _, ...release } = report;
+  const candidates = candidateIssues(checkIdOf(failure), finding);
+  const upstream = upstreamOf(candidates, release, clusterSizeOf(finding));
   if (upstream !== undefined && upstream.condition === undefined) return upstream.id;
-  return defectsListedFor(report).find(({ isShownBy }) => isShownBy(failure.finding!))?.id;
+  return defectsListedFor(report).find(({ isShownBy }) => isShownBy(finding))?.id;
 }
 
 function addRun(

@@ -6,6 +6,7 @@ import { checkIdOf } from '../checkNames';
 import type { NamedHistory, PropertyResult } from '../runReport';
 import {
   candidateIssues,
+  clusterSizeOf,
   issueWithId,
   upstreamOf,
   type Candidate,
@@ -35,8 +36,7 @@ export function failuresOf(run: DiagnosisInput): readonly CheckFailure[] {
   const failedResults = run.properties.filter(({ verdict }) => verdict === 'fail');
   const upstreamFor = ({ origin, finding }: PropertyResult, issues: readonly Candidate[]) => {
     const store = origin?.target ?? run.target;
-    const memberCount = finding?.attempt?.memberCount ?? finding?.counts?.['clusterSize'];
-    return store && upstreamOf(issues, { ...store, ...(memberCount && { memberCount }) });
+    return store && upstreamOf(issues, store, finding && clusterSizeOf(finding));
   };
   const withFindings = failedResults.flatMap((property): readonly CheckFailure[] => {
     const { finding } = property;

@@ -96,9 +96,13 @@ export function releasesOf({ version = '', members = [] }: TestedStore): readonl
   return [...new Set(versions)].filter((text) => /^3\.\d+\.\d+$/.test(text));
 }
 
-function matchForStore(issue: UpstreamIssue, store: TestedStore): Upstream | undefined {
-  const { name, memberCount = store.memberCount } = issue.deployment ?? {};
-  if (name?.test(store.name) === false || memberCount !== store.memberCount) return undefined;
+function matchForStore(
+  issue: UpstreamIssue,
+  store: TestedStore,
+  size: number | undefined,
+): Upstream | undefined {
+  const { name, memberCount = size } = issue.deployment ?? {};
+  if (name?.test(store.name) === false || memberCount !== size) return undefined;
   if (issue.id.startsWith('k3s-io/kine')) {
     // kine reports the version of the etcd that it emulates, never its own.
     const condition = 'if this kine version is affected';
@@ -174,14 +178,20 @@ export function candidateIssues(checkId: string, finding: Finding): readonly Can
     .flatMap((issue) => candidateOf(issue, checkId, finding) || []);
 }
 
+/** Returns the size of a finding's cluster, if a search has chosen it. */
+export function clusterSizeOf({ attempt, counts }: Finding): number | undefined {
+  return attempt?.memberCount ?? counts?.['clusterSize'];
+}
+
 /** Returns the first candidate issue that affects this store and version. */
 export function upstreamOf(
   candidates: readonly Candidate[],
   store: TestedStore,
+  clusterSize = store.memberCount,
 ): Upstream | undefined {
   const [first, ...others] = candidates.flatMap((candidate) => {
     const issue = issueWithId(candidate.id);
-    const upstream = issue && matchForStore(issue, store);
+    const upstream = issue && matchForStore(issue, store, clusterSize);
     return upstream === undefined ? [] : [{ ...candidate, ...upstream }];
   });
   if (first === undefined) return undefined;

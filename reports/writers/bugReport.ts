@@ -8,6 +8,7 @@ import { targetText } from '../checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { causeTitle, describeScript, findingDetails, scripted } from '../diagnosis/findingText';
 import { guaranteeOf } from '../diagnosis/guarantees';
+import { clusterSizeOf } from '../diagnosis/upstream';
 import { describeVulnerability } from '../diagnosis/vulnerability';
 import { optionValue, pastable } from '../invocation';
 import type { RunReport } from '../runReport';
@@ -27,7 +28,7 @@ function setupSection(cause: RootCause, run: RunReport): readonly string[] {
   const { origin, counterexample, finding = cause.finding } = scripted(cause);
   const { target, invocation } = origin ?? run;
   const { setup } = counterexample?.script ?? {};
-  const ownSize = finding.attempt?.memberCount ?? finding.counts?.['clusterSize'];
+  const ownSize = clusterSizeOf(finding);
   const size = setup?.memberCount ?? ownSize ?? target.memberCount;
   const extra = invocation && optionValue(invocation, '--etcd-flags');
   const facts = [`${targetText(target)}, ${counted(size, 'member')}`, run.environment['system']];

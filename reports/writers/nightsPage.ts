@@ -52,7 +52,7 @@ export const stateLabels: Readonly<Record<NightState, string>> = {
   new: 'newly failing',
   broken: 'still failing',
   unknown: 'inconclusive',
-  known: 'known failure',
+  known: 'known to fail',
   ok: 'passed',
   skipped: 'skipped',
 };

@@ -68,6 +68,13 @@ it.each([
   },
 );
 
+it('a pending loss does not pass a night for a milder defect with its symptom', async () => {
+  const accepted = await accept(storeWith([afterFault, wrong]), [...restart, read]);
+  const store = storeWith([afterFault, { ...wrong, kind: lost.kind, needsRepeat: true }]);
+  const setting = { accepted, isUnchanged: true, replaysStored: false, runsMax: 1 };
+  expect((await job(store, [put, compact, ...restart, read], setting)).verdict).toBe('unknown');
+});
+
 it('an examination that takes all room does not stop the cases that a pass needs', async () => {
   const stop = new AbortController();
   const store = storeWith([hasLimit, wrong]);

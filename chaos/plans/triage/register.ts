@@ -178,8 +178,9 @@ export class Register {
 
   /** The accepted build has only old defects. They fail a night if they are severe and unseen. */
   private mayFailNight(failure: Failure): boolean {
-    const isSeen = this.stored.some(({ shows }) =>
-      (failure.crash ? isSought : isAlike)(shows, failure),
+    const isSeen = this.stored.some(
+      ({ shows }) =>
+        (failure.crash ? isSought : isAlike)(shows, failure) && mayBeFormOf(shows, failure),
     );
     return !isSeen && isSevere({ ...failure, ...failure.kind });
   }
