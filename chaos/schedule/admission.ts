@@ -24,7 +24,7 @@ const GENERATED_MIN = 2;
 const OWN_SHARE_MAX = 0.6;
 
 /** A generated case waits for most of its time, and for all of it while a timeout is shrunk. */
-const casesPerCore = { min: 4, max: 8 };
+const casesPerCore = { overloaded: 1, min: 4, max: 8 };
 /** One process makes all runs of the triage, so more cores guarantee no more than this many. */
 const GUARANTEED_CASES_MAX = 12;
 /** A case sends one request at a time, so a busy client delays it but takes no work from it. */
@@ -35,8 +35,14 @@ export interface RunningCounts {
   readonly generated: number;
 }
 
-/** Measures how many cores were idle since its last reading. */
-class IdleMeter {
+interface Load {
+  readonly idleCores: number;
+  /** The share of the time in which the event loop of this process had work. */
+  readonly ownShare: number;
+}
+
+/** Measures the load since its last reading. */
+class LoadMeter {
   private sample: CpuTimes;
   private sampledMs = performance.now();
 
@@ -47,16 +53,21 @@ class IdleMeter {
     this.sample = machine.cpuTimes();
   }
 
-  /** Returns the idle cores after each period; 0 if this process itself is saturated. */
-  read(ownShareMax = OWN_SHARE_MAX): number | undefined {
+  /** Returns the load once after each period. */
+  read(): Load | undefined {
     const tookMs = performance.now() - this.sampledMs;
     if (tookMs < this.periodMs) return undefined;
     const before = this.sample;
     this.restart();
     const { idleMs, totalMs, ownMs } = this.sample;
     const idleShare = (idleMs - before.idleMs) / (totalMs - before.totalMs);
-    const isSaturated = (ownMs - before.ownMs) / tookMs > ownShareMax;
-    return isSaturated ? 0 : idleShare * this.machine.cores;
+    return { idleCores: idleShare * this.machine.cores, ownShare: (ownMs - before.ownMs) / tookMs };
+  }
+
+  /** Returns the idle cores after each period; 0 if this process itself is saturated. */
+  freeCores(ownShareMax = OWN_SHARE_MAX): number | undefined {
+    const load = this.read();
+    return load && (load.ownShare > ownShareMax ? 0 : load.idleCores);
   }
 
   restart(): void {
@@ -66,18 +77,32 @@ class IdleMeter {
 }
 
 export class Admission {
-  private readonly recent: IdleMeter;
-  private readonly sustained: IdleMeter;
+  private readonly recent: LoadMeter;
+  private readonly sustained: LoadMeter;
+  private readonly overload: LoadMeter;
+  private wasOverloaded = false;
   /** How many more fixed tests the last sample has room for. */
   private credits = 0;
 
   constructor(private readonly machine: Machine) {
-    this.recent = new IdleMeter(machine, SAMPLE_MS);
-    this.sustained = new IdleMeter(machine, GENERATED_SAMPLE_MS);
+    this.recent = new LoadMeter(machine, SAMPLE_MS);
+    this.sustained = new LoadMeter(machine, GENERATED_SAMPLE_MS);
+    this.overload = new LoadMeter(machine, GENERATED_SAMPLE_MS);
   }
 
   get hasMemory(): boolean {
     return this.machine.freeBytes() >= FREE_BYTES_MIN;
+  }
+
+  /**
+   * Whether this process lags because no core is free. Its requests then time out, while its
+   * watchers and proxies cost as much as ever, so more tests at once would get less work done.
+   */
+  get isOverloaded(): boolean {
+    const load = this.overload.read();
+    if (load !== undefined)
+      this.wasOverloaded = load.ownShare > CASES_OWN_SHARE_MAX && load.idleCores < IDLE_CORES_MIN;
+    return this.wasOverloaded;
   }
 
   /** Returns whether a case of `explore` may start beside this many others. */
@@ -85,8 +110,9 @@ export class Admission {
     const { cores } = this.machine;
     if (runningCount >= Math.min(RUNNING_MAX, casesPerCore.max * cores)) return false;
     if (!this.hasMemory) return false;
-    if (runningCount < Math.min(GUARANTEED_CASES_MAX, casesPerCore.min * cores)) return true;
-    return (this.recent.read(CASES_OWN_SHARE_MAX) ?? 0) >= IDLE_CORES_MIN;
+    const guaranteed = casesPerCore[this.isOverloaded ? 'overloaded' : 'min'] * cores;
+    if (runningCount < Math.min(GUARANTEED_CASES_MAX, guaranteed)) return true;
+    return (this.recent.freeCores(CASES_OWN_SHARE_MAX) ?? 0) >= IDLE_CORES_MIN;
   }
 
   /**
@@ -97,7 +123,7 @@ export class Admission {
     const { cores } = this.machine;
     if (all - generated >= cores || all >= RUNNING_MAX) return false;
     if (!this.hasMemory) return false;
-    return (this.recent.read(Infinity) ?? 0) >= IDLE_CORES_MIN;
+    return (this.recent.freeCores(Infinity) ?? 0) >= IDLE_CORES_MIN;
   }
 
   /** Returns whether a test may start beside the running ones. The caller must then start it. */
@@ -108,11 +134,11 @@ export class Admission {
     if (isGenerated) {
       const isAdmitted =
         running.generated < GENERATED_MIN ||
-        (this.sustained.read() ?? 0) >= GENERATED_IDLE_CORES_MIN;
+        (this.sustained.freeCores() ?? 0) >= GENERATED_IDLE_CORES_MIN;
       if (isAdmitted) this.sustained.restart();
       return isAdmitted;
     }
-    const idleCores = this.recent.read();
+    const idleCores = this.recent.freeCores();
     if (idleCores !== undefined)
       this.credits = idleCores >= IDLE_CORES_MIN ? Math.ceil(idleCores) : 0;
     // Beside generated tests, a fixed test gets only the CPU time that they leave idle.

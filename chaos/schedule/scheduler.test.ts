@@ -269,6 +269,15 @@ describe('a breadth-first run', () => {
     expect(names).toEqual(expect.arrayContaining(tests.map(({ name }) => name)));
   });
 
+  it('gives a part no further jobs while this process lags on a busy machine', async () => {
+    const tests = Array.from({ length: 5 }, (_, i): Spec => {
+      return { name: `b${i}`, part: 'b', kind: 'generated', seconds: 40, takes: 190 };
+    });
+    const machine = machineWith({ idleShare: 0, ownShare: 1 });
+    const spans = await spansOf(tests, { parts, machine, deadlineSeconds: 600 });
+    expect(spans.filter(({ start }) => start < 190)).toHaveLength(2);
+  });
+
   it('stops a slow part in time for the others, if they run one at a time', async () => {
     const spans = await spansOf(specs, { parts, isSerial: true, deadlineSeconds: 100 });
     expect(namesOf(spans)).toEqual(['a0', 'b0', 'c0']);

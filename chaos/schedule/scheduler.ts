@@ -130,7 +130,7 @@ export class Scheduler {
   /** Returns the first job if it may start, or else a fixed test that can fill the wait. */
   private admitted(first: Job, admission: Admission): Job | undefined {
     const starved =
-      this.options.parts && this.next(this.queue.filter((job) => this.isStarved(job)));
+      this.options.parts && this.next(this.queue.filter((job) => this.isStarved(job, admission)));
     if (starved && (this.running.size === 0 || admission.hasMemory)) return starved;
     if (admission.admits(isGenerated(first), this.runningCounts)) return first;
     // Under a time limit, the order of the jobs decides which of them get their work done.
@@ -140,12 +140,13 @@ export class Scheduler {
   }
 
   /** Whether a job's part has nothing running, or too little to finish before the deadline. */
-  private isStarved(waiting: Job): boolean {
+  private isStarved(waiting: Job, { isOverloaded }: Admission): boolean {
     const { part, kind, isOptional } = waiting;
     if (part === undefined || kind === 'repeat') return false;
     const running = [...this.running.keys()].filter((job) => job.part === part);
     if (running.length === 0) return true;
-    if (this.isFirstRound || this.pace.secondsLeftOf(waiting) > this.secondsLeft) return false;
+    if (this.isFirstRound || isOverloaded) return false;
+    if (this.pace.secondsLeftOf(waiting) > this.secondsLeft) return false;
     // A pass needs the generated tests, so an optional one must not take their CPU time.
     const isOwed = (job: Job): boolean =>
       isGenerated(job) && (this.running.get(job)?.doneShare ?? 0) < 1;
