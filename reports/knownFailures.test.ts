@@ -212,6 +212,15 @@ describe('updating known.yaml', () => {
   });
 
   it.each([
+    [onEtcd().target.version!, true],
+    ['3.5.0', false],
+  ])('adds the listed defects to merged runs, if one is of %s: %s', (version, expected) => {
+    const origin = { target: { ...onEtcd().target, version }, command: '' };
+    const merged = onEtcd({ ...property('kv/durable', 'fail'), origin });
+    expect(entriesOf(merged).includes('etcd:reused-watch-id')).toBe(expected);
+  });
+
+  it.each([
     [{ traits: ['snapshot'], neededFaults: ['kill', 'power'] }, true],
     [{ traits: ['snapshot'], neededFaults: ['power'], differsFrom: ['stored'] }, false],
     [{ traits: [], neededFaults: ['power'] }, false],

@@ -86,7 +86,10 @@ function expectedIssues(
   { properties, target }: MarkableReport,
   today: string,
 ): readonly KnownFailure[] {
-  if (properties.some(({ origin }) => origin !== undefined) || hasTargets(properties)) return [];
+  const isMixed = properties.some(
+    ({ origin }) => origin && origin.target.version !== target.version,
+  );
+  if (isMixed || hasTargets(properties)) return [];
   const issues = upstreamIssues.flatMap(({ id, title, panics, deployment }) => {
     // The searches start clusters of several sizes, whatever size the report names.
     const upstream = upstreamOf([{ id }], target, deployment?.memberCount);
