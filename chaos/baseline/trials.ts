@@ -55,7 +55,8 @@ const planRuns = { usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
 const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
 /** While there is time, a failure gets this many runs before it counts as rare. */
 const RARE_RUNS_MIN = 5;
-const sides = ['baseline', 'target'] as const;
+/** The baseline has had the first rerun of a failed check. */
+const sides = ['target', 'baseline'] as const;
 
 type RunLimits = typeof checkRuns;
 

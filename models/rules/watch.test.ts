@@ -2,7 +2,7 @@ import { prefixEnd, type WatchEvent, type WatchLog, type WatchResponse } from '.
 import { Replay, replayOf } from './replay';
 import { checkSerializable } from './serializable';
 import { violationMessages, deletion, operation, progress, put, response, watch } from './testing';
-import { checkWatches } from './watch';
+import { checkWatches, BEFORE_CREATION } from './watch';
 
 /** The store's changes: a is created, updated and deleted; b and c share one revision. */
 const replay = new Replay([
@@ -174,6 +174,20 @@ describe('the watch rules on a faulty watch', () => {
       'only the first events lack prev_kv',
     ]);
     expect(traitsWith(update)).toEqual([]);
+  });
+
+  it.each([
+    [[6], [BEFORE_CREATION]],
+    [[5], undefined],
+    [[6, 5, 6], undefined],
+  ])('watch-bookmarkable marks progress at 6, of watches created at %j, with %j', (all, traits) => {
+    const log = watch(allKeys, progress(6), response(...events));
+    const results = checkWatches(
+      all.map((created) => ({ ...log, created })),
+      replay,
+    );
+    const { violation } = results.find(({ rule }) => rule === 'watch-bookmarkable')!;
+    expect(violation!.traits).toEqual(traits);
   });
 
   it('watch-not-future fails an event newer than its response or older than the start', () => {

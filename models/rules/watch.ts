@@ -87,13 +87,19 @@ const atomic: WatchCheck = (log) => {
 
 const regression = (why: string): WatchProblem => ({ why, kind: findingKinds.regress });
 
+/** The trait of a notification that the store may have made before it created the watch. */
+export const BEFORE_CREATION = 'progress from before the creation';
+
 const bookmarkable: WatchCheck = (log) => {
   let notified = 0;
   let delivered = 0;
   for (const { rev, events, isProgress } of log.responses) {
     for (const event of events) {
       if (event.rev <= notified) {
-        return `${eventName(event)} came after a progress notification at revision ${notified}`;
+        const notification = `a progress notification at revision ${notified}`;
+        const why = `${eventName(event)} came after ${notification}`;
+        const isEarly = delivered === 0 && notified <= (log.created ?? 0);
+        return isEarly ? { why, traits: [BEFORE_CREATION] } : why;
       }
       delivered = Math.max(delivered, event.rev);
     }
@@ -249,8 +255,11 @@ export function checkWatches(
   // Going watch by watch keeps the events in the CPU cache.
   for (const log of logs) {
     for (const one of usable) {
-      if (violations.has(one.rule) || one.check(log, context) === undefined) continue;
-      violations.set(one.rule, violationOf(log, one, context));
+      // Traits name a known defect, which must not hide another violation of the same rule.
+      const first = violations.get(one.rule);
+      if ((first && !first.traits?.length) || one.check(log, context) === undefined) continue;
+      const violation = violationOf(log, one, context);
+      if (!first || !violation.traits?.length) violations.set(one.rule, violation);
     }
   }
   return rules.map(({ rule, needsReplay }) => {

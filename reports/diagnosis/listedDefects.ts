@@ -7,6 +7,7 @@
 import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../models/check';
+import { BEFORE_CREATION } from '../../models/rules/watch';
 import { isEtcd, releasesOf, type TestedStore } from './upstream';
 import { compareVersions } from './upstreamIssue';
 
@@ -75,6 +76,13 @@ export const listedDefects: readonly ListedDefect[] = [
     checks: ['watch-ids-used-again'],
     seenIn: ['3.4.23', '3.7.5'],
     isShownBy: ({ signature }) => signature === 'watch-ids-used-again',
+  },
+  {
+    id: 'etcd:progress-before-creation',
+    title: 'The response to an earlier progress request overtakes the past events of a new watch',
+    checks: ['watch-bookmarkable'],
+    seenIn: ['3.7.5', '3.7.5'],
+    isShownBy: ({ traits }) => hasAll(traits, BEFORE_CREATION),
   },
   {
     id: 'etcd:compactor-at-start',
