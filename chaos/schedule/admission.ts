@@ -79,15 +79,15 @@ class LoadMeter {
 export class Admission {
   private readonly recent: LoadMeter;
   private readonly sustained: LoadMeter;
-  private readonly overload: LoadMeter;
-  private wasOverloaded = false;
+  private readonly lag: LoadMeter;
+  private load: Load = { idleCores: 0, ownShare: 0 };
   /** How many more fixed tests the last sample has room for. */
   private credits = 0;
 
   constructor(private readonly machine: Machine) {
     this.recent = new LoadMeter(machine, SAMPLE_MS);
     this.sustained = new LoadMeter(machine, GENERATED_SAMPLE_MS);
-    this.overload = new LoadMeter(machine, GENERATED_SAMPLE_MS);
+    this.lag = new LoadMeter(machine, GENERATED_SAMPLE_MS);
   }
 
   get hasMemory(): boolean {
@@ -95,14 +95,17 @@ export class Admission {
   }
 
   /**
-   * Whether this process lags because no core is free. Its requests then time out, while its
-   * watchers and proxies cost as much as ever, so more tests at once would get less work done.
+   * Whether this process has more work than it can do. Its requests then time out, while its
+   * watchers and proxies cost as much as ever, so more of its tests at once would get less done.
    */
+  get isLagging(): boolean {
+    this.load = this.lag.read() ?? this.load;
+    return this.load.ownShare > CASES_OWN_SHARE_MAX;
+  }
+
+  /** Whether it lags while no core is idle, so that a test in a worker would slow it down too. */
   get isOverloaded(): boolean {
-    const load = this.overload.read();
-    if (load !== undefined)
-      this.wasOverloaded = load.ownShare > CASES_OWN_SHARE_MAX && load.idleCores < IDLE_CORES_MIN;
-    return this.wasOverloaded;
+    return this.isLagging && this.load.idleCores < GENERATED_IDLE_CORES_MIN;
   }
 
   /** Returns whether a case of `explore` may start beside this many others. */

@@ -269,14 +269,28 @@ describe('a breadth-first run', () => {
     expect(names).toEqual(expect.arrayContaining(tests.map(({ name }) => name)));
   });
 
-  it('gives a part no further jobs while this process lags on a busy machine', async () => {
+  it('gives a part no further jobs while this process lags', async () => {
     const tests = Array.from({ length: 5 }, (_, i): Spec => {
       return { name: `b${i}`, part: 'b', kind: 'generated', seconds: 40, takes: 190 };
     });
-    const machine = machineWith({ idleShare: 0, ownShare: 1 });
+    const machine = machineWith({ idleShare: 0.5, ownShare: 1 });
     const spans = await spansOf(tests, { parts, machine, deadlineSeconds: 600 });
     expect(spans.filter(({ start }) => start < 190)).toHaveLength(2);
   });
+
+  it.each([
+    [0, 10],
+    [1, 100],
+  ])(
+    'on a busy machine, with an own load of %i, resumes optional tests at %i s',
+    async (ownShare, start) => {
+      const work: Spec = { name: 'a', part: 'a', kind: 'generated', takes: 100 };
+      const tests = fixedTests(2).map((test) => ({ ...test, part: 'b', isOptional: true }));
+      const machine = machineWith({ idleShare: 0, ownShare });
+      const spans = await spansOf([work, ...tests], { parts, machine, deadlineSeconds: 600 });
+      expect(Math.max(...spans.map((span) => span.start))).toBeCloseTo(start, 0);
+    },
+  );
 
   it('stops a slow part in time for the others, if they run one at a time', async () => {
     const spans = await spansOf(specs, { parts, isSerial: true, deadlineSeconds: 100 });

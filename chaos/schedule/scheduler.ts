@@ -4,7 +4,7 @@
  * A job does a fixed amount of work, however long that takes on this machine. The scheduler decides
  * only when it starts: generated tests first, and then fixed tests on the CPU time that is left.
  * A breadth-first run instead begins with a first slice of every part, and keeps one job of each
- * part running however busy the machine is. Its searches shrink only after that first round.
+ * part running, unless an optional one would starve the rest. It shrinks after that first round.
  *
  * Invariant: only a deadline changes the work. It leaves out fixed tests that do not fit, stops the
  * jobs that are still running, and gives spare time to jobs that can use it.
@@ -140,17 +140,18 @@ export class Scheduler {
   }
 
   /** Whether a job's part has nothing running, or too little to finish before the deadline. */
-  private isStarved(waiting: Job, { isOverloaded }: Admission): boolean {
-    const { part, kind, isOptional } = waiting;
+  private isStarved(waiting: Job, admission: Admission): boolean {
+    const { part, kind, isOptional, isFirstSlice = false } = waiting;
     if (part === undefined || kind === 'repeat') return false;
     const running = [...this.running.keys()].filter((job) => job.part === part);
-    if (running.length === 0) return true;
-    if (this.isFirstRound || isOverloaded) return false;
-    if (this.pace.secondsLeftOf(waiting) > this.secondsLeft) return false;
     // A pass needs the generated tests, so an optional one must not take their CPU time.
     const isOwed = (job: Job): boolean =>
       isGenerated(job) && (this.running.get(job)?.doneShare ?? 0) < 1;
-    if (isOptional && [...this.running.keys(), ...this.queue].some(isOwed)) return false;
+    const mustYield = isOptional && [...this.running.keys(), ...this.queue].some(isOwed);
+    if (running.length === 0) return isFirstSlice || !mustYield || !admission.isOverloaded;
+    if (mustYield || this.isFirstRound || (isGenerated(waiting) && admission.isLagging))
+      return false;
+    if (this.pace.secondsLeftOf(waiting) > this.secondsLeft) return false;
     const queued = this.queue.filter((job) => job.part === part && job.kind === kind);
     const seconds = sum([...running, ...queued].map((job) => this.pace.secondsLeftOf(job)));
     const lanes = seconds / (PART_SHARE * this.secondsLeft);
