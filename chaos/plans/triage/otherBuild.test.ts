@@ -48,7 +48,7 @@ async function compare(
       onDifference: () => runsAtNotice.push(runs.target),
     },
     measure: () => Promise.resolve((runs.controls++, {})),
-    choose: (number) => ({ plan: { cluster: { members: 1 }, steps: cases[number - 1]! } }),
+    choose: (number) => ({ plan: { cluster: { members: 1 }, steps: cases[number - 1] ?? [put] } }),
     cases: cases.length,
     sizes: [1],
     directory,
@@ -126,4 +126,14 @@ it('a listed race is not excused if the baseline gives no verdict', async () => 
   const failure = { ...loss, symptom: 'shared-peer-url' } as const;
   const options = { listed: ['etcd:rejected-peer-url'], failure };
   expect((await compare(once, 'no verdict', [[compact]], options)).found).toEqual([' compact']);
+});
+
+it('a timeout costs the baseline one run, unless it recurs', async () => {
+  let count = 0;
+  const stall: StubDefect = () => (count++ === 0 ? 'wrong' : undefined);
+  const options = { failure: { ...loss, isTimeout: true } };
+  const { found, runs } = await compare(stall, failsAt(), [[compact], [put]], options);
+  expect([found, runs.baseline]).toEqual([[], 1]);
+  const hang = await compare(failsAt('compact'), failsAt(), [[compact]], options);
+  expect(hang.found).toEqual(['only compact']);
 });

@@ -55,6 +55,11 @@ export async function ask(
   if (isNewSymptom && tallies.other.failures > 0) await run('other');
   if (alwaysFails(tallies.other))
     return { ...tallies, outcome: 'both', own: withRun(noRuns, true) };
+  // Most timeouts come from a busy machine, which several clusters at once would make busier.
+  if (found.failure.isTimeout && tallies.other.failures === 0 && !isListed) {
+    await run('own');
+    if (tallies.own.failures === 0) return undefined;
+  }
   for (let count = 0; count < RUNS_MAX; count += PAIRS_AT_ONCE) {
     await settleAll(Array.from({ length: PAIRS_AT_ONCE }, () => [run('other'), run('own')]).flat());
     const outcome = compareBuilds(tallies.own, tallies.other, chanceLimits.regression, 2);
