@@ -223,6 +223,8 @@ describe('updating known.yaml', () => {
   it.each([
     [{ traits: ['snapshot'], neededFaults: ['kill', 'power'] }, true],
     [{ traits: ['snapshot'], neededFaults: ['power'], differsFrom: ['stored'] }, false],
+    [{ traits: ['lost rename:member/snap/db'], differsFrom: ['stored'] }, true],
+    [{ traits: ['snapshot', 'power', 'lost append:member/wal/N.wal'] }, false],
     [{ traits: [], neededFaults: ['power'] }, false],
     [{ traits: ['snapshot', 'power'] }, false],
     [

@@ -241,7 +241,8 @@ function listedIn({ report }: Build, failure: PropertyResult): string | undefine
   const candidates = candidateIssues(checkIdOf(failure), finding);
   const upstream = upstreamOf(candidates, release, clusterSizeOf(finding));
   if (upstream !== undefined && upstream.condition === undefined) return upstream.id;
-  return defectsListedFor(report).find(({ isShownBy }) => isShownBy(finding))?.id;
+  return defectsListedFor(report).find((one) => one.isShownBy(finding) || one.isCauseOf?.(finding))
+    ?.id;
 }
 
 function addRun(

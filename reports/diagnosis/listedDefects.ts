@@ -19,6 +19,8 @@ export interface ListedDefect {
   /** The oldest and the newest release in which it was seen. */
   readonly seenIn: readonly [string, string];
   readonly isShownBy: (finding: Finding) => boolean;
+  /** Whether the run has seen the cause itself, which many triggers lead to. Default: never. */
+  readonly isCauseOf?: (finding: Finding) => boolean;
 }
 
 /** These are checksums of signatures without their caller, since a name hints at the request. */
@@ -47,13 +49,14 @@ export const listedDefects: readonly ListedDefect[] = [
     title: 'A member silently lacks committed writes after a power failure that follows a snapshot',
     checks: ['crash-points'],
     seenIn: ['3.5.0', '3.7.5'],
-    // A member that lacks the change that added it panics when it publishes its attributes.
     isShownBy: ({ traits, neededFaults, crash }) =>
-      crash === undefined
-        ? hasAll(traits, 'catch-up', 'power') ||
-          (hasAll(traits, 'snapshot') && hasAll(neededFaults, 'power'))
-        : crash.function?.endsWith('.UpdateAttributes') === true &&
-          hasAll(traits, 'lost rename:member/snap/db'),
+      crash === undefined &&
+      (hasAll(traits, 'catch-up', 'power') ||
+        (hasAll(traits, 'snapshot') && hasAll(neededFaults, 'power'))),
+    // A member that lacks the change that added it panics when it publishes its attributes.
+    isCauseOf: ({ traits, category, crash }) =>
+      hasAll(traits, 'lost rename:member/snap/db') &&
+      (crash ? crash.function?.endsWith('.UpdateAttributes') === true : category === 'data'),
   },
   {
     id: 'etcd:power-failure-in-restart',
@@ -125,8 +128,10 @@ export function defectsListedFor(store: TestedStore): readonly ListedDefect[] {
   );
 }
 
-/** A name must not cover what an experiment has told apart from a stored plan or the baseline. */
+/** No name covers a regression, and no mere symptom a failure that differs from a stored plan. */
 export function listedNamesOf(finding: Finding): readonly string[] {
-  if (finding.differsFrom !== undefined || finding.builds?.outcome === 'only') return [];
-  return listedDefects.filter(({ isShownBy }) => isShownBy(finding)).map(({ id }) => id);
+  if (finding.builds?.outcome === 'only') return [];
+  const matches = ({ isShownBy, isCauseOf }: ListedDefect): boolean =>
+    isCauseOf?.(finding) === true || (finding.differsFrom === undefined && isShownBy(finding));
+  return listedDefects.filter(matches).map(({ id }) => id);
 }

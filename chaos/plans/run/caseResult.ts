@@ -27,6 +27,8 @@ export interface CaseResult {
   readonly steps?: readonly Step[];
   /** What was unsynced at the last power failure, for shrinking its state. */
   readonly unsynced?: Unsynced | undefined;
+  /** The labels of the changes that the power failures have undone. Default none. */
+  readonly lost?: ReadonlySet<string>;
   /** Whether the cluster had run another plan before. Default false. */
   readonly isReused?: boolean;
   /** What a sweep learns from the run, if the plan has a ledger. */

@@ -43,7 +43,6 @@ export class FaultSteps {
   readonly resolved = new Map<Step, Step>();
   /** What was unsynced at the last power failure. */
   unsynced: Unsynced | undefined;
-  /** The labels of the changes that the power failures have undone. */
   readonly lost = new Set<string>();
   /** The state of a member just before a fault that the next step heals. */
   private before: { readonly contents: Contents; readonly witness: number } | undefined;

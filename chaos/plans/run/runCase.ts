@@ -163,9 +163,9 @@ class Case {
     const { unsupported, shortfall = isLost ? 'the model lost track of the store' : undefined } =
       requester;
     const { lines, used } = scene;
-    const { resolved, unsynced } = this.faultSteps;
+    const { resolved, unsynced, lost } = this.faultSteps;
     const steps = plan.steps.map((step) => resolved.get(step) ?? step);
-    const progress = { stepCount, steps, unsynced, phase };
+    const progress = { stepCount, steps, unsynced, lost, phase };
     return { ...ending, ...progress, lines, used, counts, unsupported, shortfall };
   }
 
@@ -431,12 +431,6 @@ class Case {
     const offence = failure.crash
       ? offenceOfCrash(failure.crash)
       : { sinceMs, logText: failure.logText, correct };
-    const script = scriptOf(transcript, { ...offence, untilMs });
-    // An accepted panic is not shrunk, so only these losses can tell one cause from another.
-    const traits = [...this.faultSteps.lost].map((label) => `lost ${label}`);
-    return {
-      failure: failure.crash && traits.length > 0 ? { ...failure, traits } : failure,
-      script,
-    };
+    return { failure, script: scriptOf(transcript, { ...offence, untilMs }) };
   }
 }

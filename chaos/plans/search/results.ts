@@ -98,7 +98,7 @@ function traitsOf({ plan, used, replays, failure: { step, ignored } }: Defect): 
 }
 
 export function detailsOf(defect: Defect): FindingDetails {
-  const { plan, failure, replays, planFile } = defect;
+  const { plan, failure, replays, planFile, lost = [] } = defect;
   const { symptom, sent, crash, actual, expected } = failure;
   const text = sent && describePlanned(sent);
   // A plan that could not be shrunk has traits that have nothing to do with its failure. If it only
@@ -116,6 +116,7 @@ export function detailsOf(defect: Defect): FindingDetails {
         // A streamed read is served like any other, and has the same upstream issues.
         phraseOf(symptom).replace(/ rangeStream$/, ' range'),
         ...(failure.traits ?? []),
+        ...[...lost].map((label) => `lost ${label}`),
         ...(hasTraits ? traitsOf(defect) : []),
       ]),
     ],

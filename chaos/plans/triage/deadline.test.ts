@@ -75,6 +75,22 @@ it('a pending loss does not pass a night for a milder defect with its symptom', 
   expect((await job(store, [put, compact, ...restart, read], setting)).verdict).toBe('unknown');
 });
 
+it.each([
+  ['rename:member/snap/db', 'ok'],
+  ['append:member/snap/db', 'unknown'],
+])(
+  'a pending loss after a power failure that undid %s gives a night %s',
+  async (label, verdict) => {
+    const store = storeWith([hasLimit, { ...lost, needsRepeat: true }]);
+    const run: Runner['run'] = async (...all) => ({
+      ...(await store.run(...all)),
+      lost: new Set([label]),
+    });
+    const earlier = { plans: [], accepted: ['etcd:loss-after-snapshot'], isUnchanged: true };
+    expect((await job({ run }, [read], { earlier, runsMax: 1 })).verdict).toBe(verdict);
+  },
+);
+
 it('an examination that takes all room does not stop the cases that a pass needs', async () => {
   const stop = new AbortController();
   const store = storeWith([hasLimit, wrong]);

@@ -5,15 +5,14 @@
 import type { Finding } from '../../../models';
 import type { BuildRuns, Tally } from '../../../models/check';
 import type { Script } from '../../../reports/runReport';
-import type { Unsynced } from '../../../src/disk/crashState';
 import { panicFields } from '../../checks/crash';
 import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
 import type { Shown } from '../format/planFile';
-import type { Phase } from '../run/caseResult';
+import type { CaseResult, Phase } from '../run/caseResult';
 import type { Failure } from '../run/failure';
 
-export interface Counterexample {
+export interface Counterexample extends Pick<CaseResult, 'unsynced' | 'lost'> {
   /** The plan up to the failure. */
   readonly plan: Plan;
   readonly failure: Failure;
@@ -21,7 +20,6 @@ export interface Counterexample {
   readonly script?: Script;
   readonly lines: readonly string[];
   readonly phase: Phase;
-  readonly unsynced?: Unsynced | undefined;
   /** Whether an earlier step had the same symptom, which a run of the plan would show first. */
   readonly isShadowed?: boolean;
 }

@@ -150,7 +150,7 @@ export class Register {
     const reason =
       `a failure ${why}: ${failure.actual}; expected: ${failure.expected}. ` +
       `Its plan is ${savedPlan(found, source)}`;
-    if (!this.options.earlier?.isUnchanged || this.mayFailNight(failure))
+    if (!this.options.earlier?.isUnchanged || this.mayFailNight(found))
       this.pending.push({ ...found, reason });
     return reason;
   }
@@ -177,7 +177,10 @@ export class Register {
   }
 
   /** The accepted build has only old defects. They fail a night if they are severe and unseen. */
-  private mayFailNight(failure: Failure): boolean {
+  private mayFailNight(found: Counterexample): boolean {
+    const { failure } = found;
+    const names = this.listedNamesOf({ ...found, replays: noRuns, isMinimal: false });
+    if (names.some((name) => this.options.earlier?.accepted?.includes(name))) return false;
     const isSeen = this.stored.some(
       ({ shows }) =>
         (failure.crash ? isSought : isAlike)(shows, failure) && mayBeFormOf(shows, failure),
