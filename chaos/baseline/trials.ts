@@ -14,6 +14,7 @@ import { candidateIssues, clusterSizeOf, upstreamOf } from '../../reports/diagno
 import { groupBy } from '../../src/basics/lists';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
+import { without } from '../plans/format/shapes';
 import type { Ground } from '../plans/run/ground';
 import { chanceLimits, compareBuilds, isOldRace, noRuns, withRun } from '../plans/triage/rates';
 import { hasFailed, replayOnce, type Replayed } from '../plans/triage/replay';
@@ -237,7 +238,7 @@ function isSame({ finding }: PropertyResult, { signature }: Finding): boolean {
 function listedIn({ report }: Build, failure: PropertyResult): string | undefined {
   const finding = failure.finding!;
   // The report of a build has the size of its survey, which says nothing about this failure.
-  const { memberCount: _, ...release } = report;
+  const release = without(report, 'memberCount');
   const candidates = candidateIssues(checkIdOf(failure), finding);
   const upstream = upstreamOf(candidates, release, clusterSizeOf(finding));
   if (upstream !== undefined && upstream.condition === undefined) return upstream.id;
