@@ -27,6 +27,7 @@ export class Background {
   async fill(count: number, txnOps: number): Promise<void> {
     const { scene, acknowledged } = this;
     while (acknowledged.length < count) {
+      scene.signal.throwIfAborted();
       const length = Math.min(BATCH_KEYS_MAX, txnOps, count - acknowledged.length);
       const puts = Array.from({ length }, (_, i) =>
         op.put(`${backgroundKeys.key}${acknowledged.length + i}`, '1'),

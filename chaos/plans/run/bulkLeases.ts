@@ -22,6 +22,7 @@ export class BulkLeases {
     this.scene.sender.leases.noteGrant(LONG_TTL_SECONDS, performance.now());
     const grantAt = async (member: number): Promise<void> => {
       while (this.count < end) {
+        this.scene.signal.throwIfAborted();
         const TTL = BigInt(ttlsSeconds[this.count % ttlsSeconds.length]!);
         const ID = FIRST_BULK_LEASE + BigInt(this.count++);
         const reply = await this.scene.call(member, LeaseService.leaseGrant, { ID, TTL });
