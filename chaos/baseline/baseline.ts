@@ -149,7 +149,8 @@ class Comparison {
     const compared = Promise.allSettled([comparing]);
     try {
       const lost = this.featureResults(this.builds.target);
-      await this.beginTrials(SURVEY, lost);
+      // A rejection that does not recur is tried until the deadline, so the tests must not wait.
+      void this.beginTrials(SURVEY, lost);
       const report = await this.test('target', options.hasLongTests ? 'withLongTests' : 'target');
       const all = { ...report, properties: [...report.properties, ...lost] };
       const results = { target: options.markKnown(all), baseline: [] as Results };
