@@ -128,7 +128,10 @@ export function defectsListedFor(store: TestedStore): readonly ListedDefect[] {
   );
 }
 
-/** No name covers a regression, and no mere symptom a failure that differs from a stored plan. */
+/**
+ * A regression gets no name. A failure that differs from a stored plan gets one only if the run has
+ * seen its cause.
+ */
 export function listedNamesOf(finding: Finding): readonly string[] {
   if (finding.builds?.outcome === 'only') return [];
   const matches = ({ isShownBy, isCauseOf }: ListedDefect): boolean =>
