@@ -36,6 +36,7 @@ async function runSearch(urls: readonly string[], count: number, seed = 'request
     seed,
     directory: mkdtempSync(join(SCRATCH, 'run-')),
     findingsMax: 1,
+    shrinkMs: Infinity,
     progress: { update: () => undefined, line: () => undefined },
     signal,
   });
@@ -250,6 +251,7 @@ describeSearch('the random request test', () => {
         directory,
         signal,
         findingsMax: 1,
+        shrinkMs: Infinity,
         progress: { update: () => undefined, line: () => undefined },
       });
       const alive = properties.find(({ id }) => id === 'requests-alive')!;

@@ -47,6 +47,8 @@ export interface RequestsOptions {
   readonly comparesOnly?: boolean;
   /** How long a member may be silent. Default: that of every plan, or 2,000 ms if live. */
   readonly patienceMs?: number;
+  /** The time for shrinking one failure, whose runs are limited in any case. Default a minute. */
+  readonly shrinkMs?: number;
   /** The requests that the conformance table has found wrong. Default none. */
   readonly leads?: readonly Sequence[];
   /** The options that the drawn sequences leave out. Default none. */
@@ -230,7 +232,7 @@ async function searchRequests(
     turn,
     sizes: [...scope.features.keys()],
     mayReuse: true,
-    budget: () => ({ ms: SHRINK_MS }),
+    budget: () => ({ ms: options.shrinkMs ?? SHRINK_MS }),
     directory,
     signal,
     onProgress: () => progress.update(describe(), doneShare()),

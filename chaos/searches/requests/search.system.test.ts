@@ -16,6 +16,8 @@ jest.setTimeout(1_200_000);
 function searchOn(makeCluster: MakeCluster, options: Partial<RequestsOptions> = {}) {
   return checkRequestsOn(makeCluster, {
     amount: { count: 12 },
+    // A test that confirms a timeout holds back all others, for longer than shrinking may take.
+    shrinkMs: Infinity,
     seed: 'solo',
     directory: mkdtempSync(join(SCRATCH, 'run-')),
     progress: { update: () => undefined, line: () => undefined },
