@@ -218,8 +218,8 @@ class Comparison {
     return this.trials.settled();
   }
 
-  private featureResults({ scope }: Build): Results {
-    return this.lost.map((name) => featureResult(scope, name));
+  private featureResults(build: Build): Results {
+    return this.lost.map((name) => featureResult(build, name));
   }
 
   private async searchBaseline(): Promise<Results> {

@@ -8,6 +8,7 @@ import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';
 import { requestOf } from '../format/plan';
 import type { GroundOptions } from '../run/ground';
+import { isAnswer } from '../run/reply';
 import { Sender } from '../run/sender';
 
 const SAMPLE_MS = 10_000;
@@ -15,6 +16,8 @@ const clusterSizes = [1, 3, 5];
 
 export interface Survey extends Pick<GroundOptions, 'hasOwnKeys' | 'fixedFlags'> {
   readonly scope: Scope;
+  /** The features whose sample got no response. Plans use them, since a hang is a finding. */
+  readonly unanswered: readonly FeatureName[];
 }
 
 export async function survey(stage: Stage, context: TestContext): Promise<Survey> {
@@ -32,6 +35,7 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
     isLive || isKubernetes ? undefined : await client.range({ key: '\0', end: '\0', limit: 1 });
   const hasOwnKeys = all?.type !== 'ok' || all.value.kvs.length > 0 || all.revision > 1;
   const sender = new Sender(client, stage.storeKey('survey/'), 0n);
+  const unanswered: FeatureName[] = [];
   const isSupported = async (name: FeatureName): Promise<boolean> => {
     if (!suits(name, { flags, isKubernetes, isLive })) return false;
     const { sample } = features[name];
@@ -43,7 +47,10 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
       SAMPLE_MS,
     );
     // A port without the gateway may not speak HTTP/1 at all.
-    return via ? reply.type === 'served' : reply.type !== 'rejected' && !('isUnsupported' in reply);
+    if (via) return reply.type === 'served';
+    if (reply.type === 'rejected' || 'isUnsupported' in reply) return false;
+    if (!isAnswer(reply)) unanswered.push(name);
+    return true;
   };
   const support = await Promise.all(featureNames.map(isSupported));
   const supported = featureNames.filter((_, i) => support[i]);
@@ -61,7 +68,7 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
     isKubernetes,
     isLive,
   };
-  return { scope, hasOwnKeys, fixedFlags: choices.fixed };
+  return { scope, unanswered, hasOwnKeys, fixedFlags: choices.fixed };
 }
 
 /** Describes a cluster of each size. A cluster file gives the same size whatever is asked for. */
