@@ -121,8 +121,9 @@ export async function explore(
     },
     onDefect: (defect) => {
       const size = counted(defect.plan.steps.length, 'step');
+      const state = defect.plan.isUnfinished ? 'with' : 'shrunk to';
       stage.options.onNotice?.(
-        `case ${defect.caseNumber}, shrunk to ${size}: ${findingOfDefect(defect).title}`,
+        `case ${defect.caseNumber}, ${state} ${size}: ${findingOfDefect(defect).title}`,
       );
     },
   });
