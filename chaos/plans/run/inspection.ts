@@ -26,6 +26,13 @@ const DOUBTFUL_MS = 200;
 /** How far back from the newest revision the hashes are compared. */
 const hashedOffsets = [0n, 1n, 4n];
 
+const noResponse = { kind: kinds.broken, expected: 'a response' };
+/** The member's own `compactRevision` has led to the request, so the rejection may be right. */
+const contradictedCompaction = {
+  kind: { ...kinds.wrongField, failureTitle: 'HashKV contradicts itself about a compaction' },
+  expected: 'a hash of each revision after the compactRevision that this member has reported',
+};
+
 export class Inspection {
   /** Each hash that a member has given, by the revisions at which it begins and ends. */
   private readonly hashes = new Map<string, { readonly hash: number; readonly member: string }>();
@@ -246,7 +253,8 @@ export class Inspection {
     if (isExcused || !this.members.serving.includes(member)) return undefined;
     const actual = `${this.scene.names[member]}: ${rpc} fails (${reply.error})`;
     const symptom = `safeguard:no ${rpc}` as const;
-    this.refusals.push({ kind: kinds.broken, symptom, actual, expected: 'a response' });
+    const isOfPast = reason === 'compacted' && 'revision' in request && request.revision !== 0n;
+    this.refusals.push({ ...(isOfPast ? contradictedCompaction : noResponse), symptom, actual });
     return undefined;
   }
 

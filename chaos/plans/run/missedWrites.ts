@@ -5,6 +5,7 @@ import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import { keySpanOf, type NaiveModel } from '../../../models/oracle/naiveModel';
 import {
   covers,
+  leavesOf,
   op,
   type EtcdKeyValue,
   type RangeOutput,
@@ -14,6 +15,7 @@ import { correctOutput } from '../../reproduce/correct';
 import { Undecided } from '../../stage';
 import { outcomesOf } from './expected';
 import type { Request } from '../format/plan';
+import { isEtcdRequest } from '../format/requestShapes';
 import { CaseFailure, type Failure } from './failure';
 import type { Members } from './members';
 import type { Model } from './model';
@@ -37,9 +39,11 @@ export async function assertNoWriteMissing(
   if (reply.type !== 'served') return;
   const textOf = (kvs: RangeOutput['kvs']): string => canonicalJson(kvs.map(objectOf));
   const actual = textOf((reply.value as RangeOutput).kvs);
+  // Other clients raise the revision, so the keys must show a loss. A deletion can look like one.
+  const areKeysEnough = model.hasGaps && !model.unexplainedWrites.some(mayDelete);
   const isBehind = model.states.every(({ kv }) => {
     const states = [...new Set(kv.states)].map(textOf);
-    const hasNoNewerWrite = reply.revision < kv.revision || model.hasGaps;
+    const hasNoNewerWrite = reply.revision < kv.revision || areKeysEnough;
     return hasNoNewerWrite && actual !== textOf(kv.current) && states.includes(actual);
   });
   if (!isBehind) return;
@@ -63,6 +67,11 @@ export async function assertNoWriteMissing(
   throw new CaseFailure(failure, sinceMs, value && correctOutput(value, toStore), untilMs);
 }
 
+function mayDelete(request: Request): boolean {
+  if (!isEtcdRequest(request)) return false;
+  return leavesOf(request).some(({ f }) => f === 'delete' || f === 'leaseRevoke');
+}
+
 /**
  * For a plain read that showed old values: the read was stale if it is right later, and writes are
  * missing if reads of single keys lack them too. Otherwise only this kind of read is wrong.
@@ -73,8 +82,8 @@ export async function kindOfMissedWrites(
   { sent, reply, member }: Failure,
 ): Promise<FindingKind | undefined> {
   if (sent?.f !== 'range' || reply?.type !== 'served' || !model.isSettled) return undefined;
-  if (model.states.length > 1 || Object.keys(sent.value).some((name) => name !== 'end'))
-    return undefined;
+  if (model.states.length > 1 || model.unexplainedWrites.length > 0) return undefined;
+  if (Object.keys(sent.value).some((name) => name !== 'end')) return undefined;
   const { kv } = model.states[0]!;
   const outdated = outdatedKeys(kv, sent, (reply.value as RangeOutput).kvs);
   if (outdated.length === 0) return undefined;

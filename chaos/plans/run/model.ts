@@ -80,6 +80,8 @@ export class Model {
   comparedCount = 0;
   /** The revision of the last adopted state, before which all is unknown; 0 if there is none. */
   adoptedAt = 0;
+  /** The writes that were served in the last group, if that had a mismatch. No state has them. */
+  unexplainedWrites: readonly Request[] = [];
   readonly retention: Retention;
   private candidates: readonly Candidate[] = [{ state: emptyState(), pending: [] }];
   /** The candidates that have a breach. */
@@ -133,6 +135,7 @@ export class Model {
 
   /** Takes exchanges that overlap in time, and returns one that no order of them explains. */
   observe(exchanges: readonly Exchange[]): (Mismatch & { suspicion?: Suspicion }) | undefined {
+    this.unexplainedWrites = [];
     for (const exchange of exchanges) this.prepareFor(exchange, exchanges.length > 1);
     if (!this.isOn) return undefined;
     const answered = exchanges.filter((one) => isAnswer(one.reply) && !this.isUnknowable(one));
@@ -152,6 +155,8 @@ export class Model {
     }
     const suspects = orders.filter((order) => !isSound(order)).map(({ candidate }) => candidate);
     if (mismatch !== undefined) {
+      const served = answered.filter(({ reply }) => reply.type === 'served');
+      this.unexplainedWrites = served.map(({ request }) => request).filter(mayWrite);
       const suspicion = this.suspicionOf(mismatch, suspects, answered);
       return { ...mismatch, ...(suspicion && { suspicion }) };
     }

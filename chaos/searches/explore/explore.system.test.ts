@@ -382,6 +382,23 @@ it('a loss is reported as one, even if the wrong response that shows it is known
   }
 });
 
+it('a delete with a wrong response is no loss, even beside other clients', async () => {
+  const defect = applying("if (command.kind === 'deleteRange') command.request.prevKv = true;");
+  const steps = [{ f: 'kill', isUnderLoad: true }, { f: 'recover' }, put, op.delete('a')] as const;
+  const { failure } = await run({ cluster: { members: 1 }, steps }, plantedWith(defect));
+  expect(failure).toMatchObject({ kind: { category: 'api' }, step: { f: 'delete' } });
+});
+
+it.each([
+  ['a past revision', 'given[0] > 0', 'api'],
+  ['every revision', 'true', 'outage'],
+])('a hash that is rejected as compacted for %s has its category', async (_, when, category) => {
+  const first = `if (${when}) throw require(path + '/../../kv/kvErrors.js').kvErrors.compacted();`;
+  const defect = plantedWith({ ...applying(first), method: 'hashKv' });
+  const { failure } = await run({ cluster: { members: 1 }, steps: [put, inspect] }, defect);
+  expect(failure).toMatchObject({ symptom: 'safeguard:no hashKv', kind: { category } });
+});
+
 it('a wrong health report must recur, even if its case goes on after it', async () => {
   const ground = groundOf(plantedWith(ofHealth("return { health: 'false' };")));
   const known: Failure[] = [];
