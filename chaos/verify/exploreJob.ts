@@ -53,11 +53,12 @@ export class ExploreJob {
     const target = withoutUsers(this.options.target);
     // A comparison searches until its deadline, and must then have decided its last failures.
     const isTimed = deadlineSeconds > 0 && earlier?.otherBuild && !hasCaseCount;
+    // Its failures are run on two builds, so their verdicts take up to twice as long.
+    const finishSeconds = finishSecondsOf(deadlineSeconds * (isTimed ? 2 : 1));
     const test = exploreTest({
       cases: isTimed ? Math.min(SHORT_CASES, amounts.cases) : amounts.cases,
       flaws: flawsIn(this.api.outcomes),
-      hasTime: () =>
-        (isTimed ? this.scheduler.secondsLeft : secondsLeft()) > finishSecondsOf(deadlineSeconds),
+      hasTime: () => (isTimed ? this.scheduler.secondsLeft : secondsLeft()) > finishSeconds,
     });
     const run = await runTest(test, {
       makeCluster: (directory, cluster) => makeTarget(target, directory, cluster, signal),
