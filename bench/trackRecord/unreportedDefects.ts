@@ -32,6 +32,18 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'etcd',
+    title: 'The hash of an emptied store changes during a compaction, and can raise a false alarm',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.7.5'],
+  },
+  {
+    store: 'etcd',
+    title: 'After a compaction at revision 0, the hash of the newest revision ignores all writes',
+    checks: ['generated-cases'],
+    alsoSeenIn: ['3.7.5'],
+  },
+  {
+    store: 'etcd',
     title: 'Generated cases fail in other ways, such as a panic during a graceful stop',
     checks: ['generated-cases'],
     alsoSeenIn: ['3.5.0', '3.7.5'],
