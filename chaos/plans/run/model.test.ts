@@ -79,6 +79,17 @@ it.each<[string, string, readonly (Row | readonly Row[])[], string[]?]>([
     ],
   ],
   [
+    'a read with a wrong value, at the revision before a concurrent write',
+    'wrong-value:range',
+    [
+      [put, served(2)],
+      [
+        [get, read(2, pair('7', 2))],
+        [op.put('b', '1'), served(3)],
+      ],
+    ],
+  ],
+  [
     'a write that a read misses',
     'wrong-kvs:range',
     [

@@ -143,6 +143,7 @@ export class Model {
       return { candidate, left: answered };
     });
     let mismatch: Mismatch | undefined;
+    const shorter: Order[] = [];
     for (let depth = 0; depth < answered.length; depth++) {
       const next = this.advanced(orders, answered);
       const soundCount = next.filter(isSound).length;
@@ -150,7 +151,8 @@ export class Model {
         this.isOn = false;
         return;
       }
-      if (soundCount === 0) mismatch ??= this.mismatchIn(orders[0]!);
+      if (soundCount === 0) mismatch ??= this.atItsRevision(this.mismatchIn(orders[0]!), shorter);
+      shorter.push(...orders.filter(isSound));
       orders = next.slice(0, soundCount + SUSPECTS_MAX);
     }
     const suspects = orders.filter((order) => !isSound(order)).map(({ candidate }) => candidate);
@@ -187,6 +189,21 @@ export class Model {
     });
     // A write that should have been rejected also makes the responses beside it look wrong.
     return mismatches.find(({ expected }) => expected.rejection) ?? mismatches[0]!;
+  }
+
+  /** The longest order puts a wrong response last, where its revision would look wrong too. */
+  private atItsRevision(mismatch: Mismatch, shorter: readonly Order[]): Mismatch {
+    const { exchange } = mismatch;
+    const { reply } = exchange;
+    if (reply.type !== 'served' || mismatch.expected.rejection) return mismatch;
+    const earlier = shorter
+      .filter(({ left }) => firstAmong(left).includes(exchange))
+      .filter(({ candidate }) => this.after(candidate, exchange).length === 0)
+      .map(({ candidate }) => this.outcomes(candidate.state, exchange)[0]!);
+    const expected = [mismatch.expected, ...earlier].find(
+      ({ rejection, state }) => !rejection && state.kv.revision === reply.revision,
+    );
+    return expected ? { exchange, expected } : mismatch;
   }
 
   /** Looks for an earlier breach of another rule, after which all responses were right. */
