@@ -8,7 +8,7 @@
 import type { Finding } from '../models/check';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
-import { listedNamesOf } from './diagnosis/listedDefects';
+import { isRefuted, listedNamesOf } from './diagnosis/listedDefects';
 import { acceptingNames, currentName } from './diagnosis/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
@@ -167,8 +167,17 @@ export function withKnown<T extends MarkableReport>(
   const entryByResult = new Map<PropertyResult, KnownFailure>();
   for (const property of unmarked.properties) {
     const target = targetNameIn(property, report);
-    const entries = entriesFor(known, { property, names: names.get(property) ?? [], target });
-    for (const entry of entries) usedEntries.add(entry);
+    const matching = entriesFor(known, { property, names: names.get(property) ?? [], target });
+    const entries: KnownFailure[] = [];
+    for (const entry of matching) {
+      usedEntries.add(entry);
+      if (entry.finding && isRefuted(entry.finding, report, property.target))
+        notes.add(
+          `the known failure ${entry.finding} accepts nothing, because its plans pass: ` +
+            `delete it and its stored plans`,
+        );
+      else entries.push(entry);
+    }
     const entry = entries.find((entry) => isCurrent(entry, today)) ?? entries[0];
     if (entry === undefined) continue;
     if (property.verdict === 'fail' && isCurrent(entry, today)) entryByResult.set(property, entry);

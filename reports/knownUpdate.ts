@@ -8,9 +8,8 @@
 import { isMap, isSeq, parseDocument, type Document, type Scalar, type YAMLSeq } from 'yaml';
 
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
-import { defectsListedFor } from './diagnosis/listedDefects';
+import { isListedFor, isRefuted } from './diagnosis/listedDefects';
 import { hasTargets } from './diagnosis/overview';
-import { upstreamOf } from './diagnosis/upstream';
 import { upstreamIssues } from './diagnosis/upstreamIssues';
 import {
   dependsOnOrder,
@@ -82,23 +81,19 @@ export function updateKnown(text: string, run: MarkableReport, today: string): K
 }
 
 /** Returns all defects that we list for this etcd release, since a later run may meet any. */
-function expectedIssues(
-  { properties, target }: MarkableReport,
-  today: string,
-): readonly KnownFailure[] {
+function expectedIssues(report: MarkableReport, today: string): readonly KnownFailure[] {
+  const { properties, target } = report;
   const isMixed = properties.some(
     ({ origin }) => origin && origin.target.version !== target.version,
   );
   if (isMixed || hasTargets(properties)) return [];
-  const issues = upstreamIssues.flatMap(({ id, title, panics, deployment }) => {
-    // The searches start clusters of several sizes, whatever size the report names.
-    const upstream = upstreamOf([{ id }], target, deployment?.memberCount);
-    if (upstream === undefined || upstream.condition !== undefined) return [];
-    return { id, title: panics === undefined ? title : 'a crash' };
-  });
-  return [...issues, ...defectsListedFor(target)].map(({ id, title }) => ({
+  const label = properties.find((one) => one.target)?.target;
+  const issues = upstreamIssues.filter(
+    (one) => isListedFor(one, target) && !isRefuted(one.id, report, label),
+  );
+  return issues.map(({ id, title, panics }) => ({
     finding: id,
-    reason: `expected in etcd ${target.version}: ${title}`,
+    reason: `expected in etcd ${target.version}: ${panics ? 'a crash' : title}`,
     until: expiryDateFrom(today)!,
   }));
 }

@@ -208,7 +208,7 @@ export async function mergeRuns(runs: readonly string[], directory: string): Pro
       `merged from ${counted(reports.length, 'run')}: ${inputs.map(({ name }) => name).join(', ')}`,
       ...combined.notes,
     ],
-    ...mergedChanges(reports),
+    ...mergedChanges(inputs),
     ...(missing.length === 0 ? {} : { missing }),
     ...(caveats === '' ? {} : { caveat: caveats }),
     ...(reports.some(({ isInterrupted }) => isInterrupted) && { isInterrupted: true }),
@@ -216,9 +216,11 @@ export async function mergeRuns(runs: readonly string[], directory: string): Pro
 }
 
 /** Combines the changes of several runs. Shards compare the same responses, which count once. */
-function mergedChanges(reports: readonly RunReport[]): Pick<RunReport, 'replays' | 'baseline'> {
-  const replays = reports.flatMap((report) => report.replays ?? []);
-  const compared = reports.flatMap((report) => report.baseline ?? []);
+function mergedChanges(inputs: readonly MergeInput[]): Pick<RunReport, 'replays' | 'baseline'> {
+  const replays = inputs.flatMap(({ report, label }) =>
+    (report.replays ?? []).map((replay) => ({ target: label, ...replay })),
+  );
+  const compared = inputs.flatMap(({ report }) => report.baseline ?? []);
   const findings = compared.flatMap((one) => one.findings);
   const bySignature = new Map(
     compared.flatMap((one) => one.responses).map((one) => [one.signature, one]),

@@ -266,8 +266,8 @@ export interface RunReport {
   readonly workNotes?: readonly string[];
   /** The conformance table, if the run made one. */
   readonly api?: ApiRows;
-  /** What became of the stored plans that the run replayed. */
-  readonly replays?: readonly Replay[];
+  /** What became of the stored plans that the run replayed; in a merged report, by target. */
+  readonly replays?: readonly (Replay & Pick<PropertyResult, 'target'>)[];
   /** Set by `--baseline`. */
   readonly baseline?: BaselineComparison;
   readonly reach?: Reach;

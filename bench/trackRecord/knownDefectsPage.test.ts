@@ -35,7 +35,7 @@ it('no etcd defect was seen in a release that its issue does not affect', () => 
     .flatMap(({ version, sightings }) => sightings.map(({ issue }) => ({ version, issue })))
     .filter(({ version, issue }) => {
       const known = issueWithId(issue);
-      return issue !== undefined && (!known || (known.fixedIn && !affects(known, version)));
+      return issue !== undefined && (!known || !affects(known, version));
     });
   expect(contradictions).toEqual([]);
 });

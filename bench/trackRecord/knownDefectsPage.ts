@@ -4,13 +4,13 @@
  * Only an upstream issue can say that a defect is fixed. Most defects depend on timing, so the page
  * infers nothing from a release in which a run did not see one.
  */
-import { listedDefects } from '../../reports/diagnosis/listedDefects';
+import { namedDefects } from '../../reports/diagnosis/namedDefects';
 import { kineIssues } from '../../reports/diagnosis/kineIssues';
 import { describeIssue } from '../../reports/diagnosis/upstream';
 import {
-  affects,
   isUnreported,
   compareVersions,
+  describeVersions,
   newestReleases,
   type UpstreamIssue,
 } from '../../reports/diagnosis/upstreamIssue';
@@ -39,10 +39,14 @@ function seenIn(
   return versions.toSorted(compareVersions).join(', ');
 }
 
+function checksCell({ checks, savedPlans = [] }: UpstreamIssue): string {
+  const ids = distinct(checks.map((entry) => (typeof entry === 'string' ? entry : entry.check)));
+  return ids.map((id) => (savedPlans.includes(id) ? `**${code(id)}**` : code(id))).join(', ');
+}
+
 function issueTable(issues: readonly UpstreamIssue[], releases: Releases): string {
   const rows = issues.map((issue) => {
     const { id, title, url, versions } = describeIssue(issue);
-    const checks = issue.checks.map((entry) => (typeof entry === 'string' ? entry : entry.check));
     const { isSentByKubernetes: isSent } = issue;
     const reproducedIn = robustnessBugs.flatMap(({ number, measured }) =>
       id === `etcd-io/etcd#${number}` && typeof measured === 'object' ? measured.release : [],
@@ -52,13 +56,12 @@ function issueTable(issues: readonly UpstreamIssue[], releases: Releases): strin
       issue.formerId ? `${title} (formerly ${issue.formerId.replace(/^.*#/, '#')})` : title,
       issue.fixedIn?.length ? versions : statusWithoutFix(issue),
       seenIn(releases, (sighting) => sighting.issue === id, [
-        ...(issue.seenIn ?? []),
         ...reproducedIn,
         ...(seenOutsideRecord[id] ?? []),
       ]),
-      issue.trigger,
+      issue.trigger ?? 'unknown',
       isSent === undefined ? 'unknown' : isSent ? 'yes' : 'no',
-      codeList(distinct(checks)),
+      checksCell(issue),
     ];
   });
   return table(['Issue', 'Defect', 'Status', 'Seen in', 'Trigger', 'Kubernetes', 'Checks'], rows);
@@ -74,7 +77,7 @@ function unreportedTable(store: Store, releases: Releases): string {
   const defects = unreportedDefects.filter((defect) => defect.store === store);
   const sightings = releases.flatMap((release) => release.sightings).filter(({ issue }) => !issue);
   const missing = sightings.find(
-    ({ check }) => ![...defects, ...listedDefects].some((one) => one.checks.includes(check)),
+    ({ check }) => ![...defects, ...namedDefects].some((one) => one.checks.includes(check)),
   );
   if (missing !== undefined) {
     throw new Error(`describe the ${store} failure of ${missing.check} in unreportedDefects.ts`);
@@ -113,8 +116,9 @@ const legend = table(
   [
     [
       'Status',
-      'For each release series, such as 3.5, "since" gives the first affected release and ' +
-        '"fixed in" the first fixed one. Series newer than those listed include the fix.',
+      'For each release series, such as 3.5, "since" gives the first release known to be ' +
+        'affected, and "fixed in" the first fixed one. Series newer ' +
+        'than those listed include the fix.',
     ],
     [
       'Seen in',
@@ -165,11 +169,17 @@ function methodBlocks(etcd: Releases, kine: Releases): readonly string[] {
 export function knownDefectsPage(record: Releases): string {
   const releasesOf = (store: Store): Releases => record.filter((one) => one.store === store);
   const [etcd, kine] = [releasesOf('etcd'), releasesOf('kine')];
-  const etcdIssues = upstreamIssues.filter((issue) => !kineIssues.includes(issue));
-  const isFixed = (issue: UpstreamIssue): boolean =>
-    issue.fixedIn !== undefined && !affects(issue, newestReleases.at(-1)!);
+  const etcdIssues = upstreamIssues.filter(
+    (issue) => ![...kineIssues, ...namedDefects].includes(issue),
+  );
+  const isFixed = (issue: UpstreamIssue): boolean => Boolean(issue.fixedIn?.length);
   return page('Known defects', 'knownDefectsPage', [
     'A report links a finding to an upstream issue when the store, version and symptom match.',
+    'A defect applies to every later release until its fix is recorded here. A pre-release, such ' +
+      'as the 3.8.0-alpha.0 of a build from the main branch, counts as the release that it leads to.',
+    'A check in bold is a saved plan that fails on every build with the defect. If it passes, or ' +
+      'all [stored plans](../ci/what-changed.md#stored-plans) of the defect do, the build lacks the ' +
+      'defect. That run attributes no finding to it, and its entry in `known.yaml` accepts nothing.',
     'A default `crucible verify` run includes every short [situation](checks.md#situations) ' +
       '(fixed test), most of which were written for one of these defects. The defects that ' +
       'only a scenario finds need `crucible chaos`. The check `generated-cases` belongs to ' +
@@ -190,13 +200,8 @@ export function knownDefectsPage(record: Releases): string {
     'The following defects appear under the signatures of their findings. `known.yaml` also ' +
       'accepts each by its name, which covers every finding with that symptom or those faults.',
     table(
-      ['Name', 'Defect', 'Seen in', 'Checks'],
-      listedDefects.map(({ id, title, seenIn: range, checks }) => [
-        codeList([id]),
-        title,
-        distinct(range).join(' to '),
-        codeList(checks),
-      ]),
+      ['Name', 'Defect', 'Status', 'Checks'],
+      namedDefects.map((one) => [code(one.id), one.title, describeVersions(one), checksCell(one)]),
     ),
     'These failures have no single symptom, so each must be accepted when it occurs.',
     unreportedTable('etcd', etcd),

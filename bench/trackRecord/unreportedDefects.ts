@@ -22,6 +22,8 @@ export const seenOutsideRecord: Readonly<Record<string, readonly string[]>> = {
   'etcd-io/etcd#13871': ['3.4.23', '3.7.5'],
   'etcd-io/etcd#22327': ['3.5.0', '3.7.5'],
   'etcd:first-events-without-prev-kv': ['3.4.23', '3.7.5'],
+  'k3s-io/kine#731': ['0.16.4'],
+  'k3s-io/kine#676': ['0.16.4'],
 };
 
 export const unreportedDefects: readonly UnreportedDefect[] = [

@@ -3,7 +3,8 @@ import type { Finding } from '../../models/check';
 import type { CliInvocation } from '../invocation';
 import { upgrade } from '../legacy/upgrade';
 import { checkIdOf } from '../checkNames';
-import type { NamedHistory, PropertyResult } from '../runReport';
+import type { NamedHistory, PropertyResult, RunReport } from '../runReport';
+import { isRefuted } from './listedDefects';
 import {
   candidateIssues,
   clusterSizeOf,
@@ -15,8 +16,7 @@ import {
 } from './upstream';
 
 /** The fields of a `RunReport` that the diagnosis reads. Only the results are required. */
-export interface DiagnosisInput {
-  readonly properties: readonly PropertyResult[];
+export interface DiagnosisInput extends Pick<RunReport, 'properties' | 'replays'> {
   readonly target?: TestedStore;
   readonly histories?: readonly NamedHistory[];
   readonly command?: string;
@@ -34,9 +34,13 @@ export interface CheckFailure {
 
 export function failuresOf(run: DiagnosisInput): readonly CheckFailure[] {
   const failedResults = run.properties.filter(({ verdict }) => verdict === 'fail');
-  const upstreamFor = ({ origin, finding }: PropertyResult, issues: readonly Candidate[]) => {
+  const upstreamFor = (
+    { origin, finding, target }: PropertyResult,
+    issues: readonly Candidate[],
+  ) => {
     const store = origin?.target ?? run.target;
-    return store && upstreamOf(issues, store, finding && clusterSizeOf(finding));
+    const possible = issues.filter(({ id }) => !isRefuted(id, run, target));
+    return store && upstreamOf(possible, store, finding && clusterSizeOf(finding));
   };
   const withFindings = failedResults.flatMap((property): readonly CheckFailure[] => {
     const { finding } = property;

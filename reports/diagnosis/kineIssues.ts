@@ -8,7 +8,6 @@ export const kineIssues: readonly UpstreamIssue[] = [
     checks: ['kubernetes-progress', { check: 'watch-bookmarkable', kinds: ['progress'] }],
     trigger: 'client',
     isSentByKubernetes: true,
-    seenIn: ['0.16.4'],
   },
   {
     id: 'k3s-io/kine#676',
@@ -17,7 +16,6 @@ export const kineIssues: readonly UpstreamIssue[] = [
     deployment: { name: /postgres/i },
     trigger: 'client',
     isSentByKubernetes: true,
-    seenIn: ['0.16.4'],
   },
   {
     id: 'k3s-io/kine#754',
@@ -25,6 +23,5 @@ export const kineIssues: readonly UpstreamIssue[] = [
     checks: ['events-after-refused-creations'],
     trigger: 'client',
     isSentByKubernetes: true,
-    seenIn: ['0.17.8'],
   },
 ];

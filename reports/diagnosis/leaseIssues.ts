@@ -6,6 +6,7 @@ export const leaseIssues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#9921',
     title: 'A client acquires a lock after losing its lease',
     checks: ['locked-without-a-lease'],
+    savedPlans: ['locked-without-a-lease'],
     trigger: 'client',
     isSentByKubernetes: false,
     fixedIn: ['3.5.0'],
@@ -14,6 +15,7 @@ export const leaseIssues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#11051',
     title: 'A client wins an Election API campaign after losing its lease',
     checks: ['elected-without-a-lease'],
+    savedPlans: ['elected-without-a-lease'],
     trigger: 'client',
     isSentByKubernetes: false,
     fixedIn: [],
@@ -30,7 +32,6 @@ export const leaseIssues: readonly UpstreamIssue[] = [
     isSentByKubernetes: false,
     // 3.4.31 and 3.5.13 fix this issue for a leader with a stalled disk, but not for a paused
     // leader.
-    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#20589',
@@ -57,6 +58,7 @@ export const leaseIssues: readonly UpstreamIssue[] = [
       { check: 'keys-that-changed-their-lease', traits: ['negative id'] },
       { check: 'stored-leases', traits: ['extreme lease'] },
     ],
+    savedPlans: ['keys-that-changed-their-lease', 'stored-leases'],
     trigger: 'fault',
     isSentByKubernetes: false,
     fixedIn: ['3.4.20', '3.5.3'],

@@ -1,131 +1,27 @@
-/**
- * Defects of etcd without an upstream issue, which known.yaml can accept before a run has met them.
- * A match changes nothing else, so a crash keeps its label as a possible vulnerability.
- *
- * Never describe how to trigger a crash here before etcd's maintainers have published it.
- */
-import { crc32 } from 'node:zlib';
-
+/** Says which listed defects a build has: by its release, and by the plans that ran on it. */
 import type { Finding } from '../../models/check';
-import { BEFORE_CREATION } from '../../models/rules/watch';
-import { isEtcd, releasesOf, type TestedStore } from './upstream';
-import { compareVersions } from './upstreamIssue';
+import { checkNameOf, placeOf } from '../checkNames';
+import type { RunReport } from '../runReport';
+import { namedDefects, type NamedDefect } from './namedDefects';
+import {
+  candidateIssues,
+  clusterSizeOf,
+  currentName,
+  issueWithId,
+  upstreamOf,
+  type TestedStore,
+} from './upstream';
+import type { UpstreamIssue } from './upstreamIssue';
 
-export interface ListedDefect {
-  readonly id: string;
-  readonly title: string;
-  /** The checks that detect it. */
-  readonly checks: readonly string[];
-  /** The oldest and the newest release in which it was seen. */
-  readonly seenIn: readonly [string, string];
-  readonly isShownBy: (finding: Finding) => boolean;
-  /** Whether the run has seen the cause itself, which many triggers lead to. Default: never. */
-  readonly isCauseOf?: (finding: Finding) => boolean;
+/** Whether the store is certainly a release of etcd with this defect, in a cluster of some size. */
+export function isListedFor({ id, deployment }: UpstreamIssue, store: TestedStore): boolean {
+  const upstream = upstreamOf([{ id }], store, deployment?.memberCount);
+  return upstream !== undefined && upstream.condition === undefined;
 }
 
-/** These are checksums of signatures without their caller, since a name hints at the request. */
-const withheldCrashes = ['dfc0ef40', 'b3558597'];
-
-const hasAll = (own: readonly string[] = [], ...wanted: readonly string[]): boolean =>
-  wanted.every((one) => own.includes(one));
-
-/** These symptoms name their defect, whatever the plan. */
-const bySymptom = (...symptoms: readonly string[]): Pick<ListedDefect, 'checks' | 'isShownBy'> => ({
-  checks: ['generated-cases'],
-  isShownBy: ({ marks }) => symptoms.some((symptom) => hasAll(marks, symptom)),
-});
-
-export const listedDefects: readonly ListedDefect[] = [
-  {
-    id: 'etcd:crashing-requests',
-    title: 'Certain requests crash a member (details are withheld until reported upstream)',
-    checks: ['requests-alive'],
-    seenIn: ['3.4.23', '3.7.5'],
-    isShownBy: ({ signature }) =>
-      withheldCrashes.includes(crc32(signature.replace(/-\w{8}$/, '')).toString(16)),
-  },
-  {
-    id: 'etcd:loss-after-snapshot',
-    title: 'A member silently lacks committed writes after a power failure that follows a snapshot',
-    checks: ['crash-points'],
-    seenIn: ['3.5.0', '3.7.5'],
-    isShownBy: ({ traits, neededFaults, crash }) =>
-      crash === undefined &&
-      (hasAll(traits, 'catch-up', 'power') ||
-        (hasAll(traits, 'snapshot') && hasAll(neededFaults, 'power'))),
-    // A member that lacks the change that added it panics when it publishes its attributes.
-    isCauseOf: ({ traits, category, crash }) =>
-      hasAll(traits, 'lost rename:member/snap/db') &&
-      (crash ? crash.function?.endsWith('.UpdateAttributes') === true : category === 'data'),
-  },
-  {
-    id: 'etcd:power-failure-in-restart',
-    title: 'A kill during a commit and a power failure during the restart corrupt the database',
-    checks: ['crash-points'],
-    seenIn: ['3.7.5', '3.7.5'],
-    isShownBy: ({ traits, crash }) => crash !== undefined && hasAll(traits, 'recovery', 'power'),
-  },
-  {
-    id: 'etcd:lease-at-partitioned-leader',
-    title: 'A partitioned leader reports a newly granted lease as missing',
-    checks: ['lease-alive'],
-    seenIn: ['3.7.4', '3.7.5'],
-    isShownBy: ({ signature, fault }) =>
-      signature === 'earlyExpiry' && fault?.isActive === true && fault.name === 'partition leader',
-  },
-  {
-    id: 'etcd:reused-watch-id',
-    title: 'A watch receives events of a canceled watch that had the same id',
-    checks: ['watch-ids-used-again'],
-    seenIn: ['3.4.23', '3.7.5'],
-    isShownBy: ({ signature }) => signature === 'watch-ids-used-again',
-  },
-  {
-    id: 'etcd:progress-before-creation',
-    title: 'The response to an earlier progress request overtakes the past events of a new watch',
-    checks: ['watch-bookmarkable'],
-    seenIn: ['3.7.5', '3.7.5'],
-    isShownBy: ({ traits }) => hasAll(traits, BEFORE_CREATION),
-  },
-  {
-    id: 'etcd:compactor-at-start',
-    title: 'A member with automatic compaction can panic while it starts',
-    checks: ['generated-cases'],
-    seenIn: ['3.6.0', '3.7.5'],
-    isShownBy: ({ crash }) =>
-      crash !== undefined && [crash.function, crash.caller].join().includes('v3compactor.'),
-  },
-  {
-    id: 'etcd:rejected-peer-url',
-    title: 'A member that restarts applies a change of peer URLs that the cluster had rejected',
-    seenIn: ['3.7.5', '3.7.5'],
-    ...bySymptom('shared-peer-url'),
-  },
-  {
-    id: 'etcd:comparison-without-quorum',
-    title: 'A transaction with comparisons and no operations is served without a quorum',
-    seenIn: ['3.7.5', '3.7.5'],
-    ...bySymptom('stale-comparison'),
-  },
-  {
-    id: 'etcd:disarming-all',
-    title: 'Disarming an alarm for member id 0 leaves the alarms of the members',
-    seenIn: ['3.5.0', '3.7.5'],
-    ...bySymptom('kept-alarms'),
-  },
-  {
-    id: 'etcd:lock-status-codes',
-    title: 'Errors of the Lock and Election services lack their status codes',
-    seenIn: ['3.5.0', '3.7.5'],
-    ...bySymptom('field:Lock.code', 'field:Election.code'),
-  },
-];
-
-export function defectsListedFor(store: TestedStore): readonly ListedDefect[] {
-  const releases = isEtcd(store) === 'yes' ? releasesOf(store) : [];
-  return listedDefects.filter(({ seenIn: [first, last] }) =>
-    releases.some((one) => compareVersions(first, one) <= 0 && compareVersions(one, last) <= 0),
-  );
+/** Returns those defects of the store's release that `listedNamesOf` can name. */
+export function defectsListedFor(store: TestedStore): readonly NamedDefect[] {
+  return namedDefects.filter((defect) => isListedFor(defect, store));
 }
 
 /**
@@ -134,7 +30,54 @@ export function defectsListedFor(store: TestedStore): readonly ListedDefect[] {
  */
 export function listedNamesOf(finding: Finding): readonly string[] {
   if (finding.builds?.outcome === 'only') return [];
-  const matches = ({ isShownBy, isCauseOf }: ListedDefect): boolean =>
+  const matches = ({ isShownBy, isCauseOf }: NamedDefect): boolean =>
     isCauseOf?.(finding) === true || (finding.differsFrom === undefined && isShownBy(finding));
-  return listedDefects.filter(matches).map(({ id }) => id);
+  return namedDefects.filter(matches).map(({ id }) => id);
+}
+
+/** Returns the id of the defect that a failure certainly matches on the store's release. */
+export function listedDefectOf(
+  checkId: string,
+  finding: Finding,
+  store: TestedStore,
+): string | undefined {
+  // The size in the report of a store says nothing about the cluster of this failure.
+  const { memberCount: _, ...release } = store;
+  const upstream = upstreamOf(candidateIssues(checkId, finding), release, clusterSizeOf(finding));
+  if (upstream !== undefined && upstream.condition === undefined) return upstream.id;
+  return defectsListedFor(store).find((one) => one.isShownBy(finding) || one.isCauseOf?.(finding))
+    ?.id;
+}
+
+/** Returns the saved situations that fail on every build with this defect. */
+export function savedPlansOf(id: string): readonly string[] {
+  return issueWithId(id)?.savedPlans ?? [];
+}
+
+/**
+ * Whether a run shows that its build lacks the defect with this name: a saved plan of it passed, or
+ * all of its stored plans did. `target` selects the build in a merged report.
+ */
+export function isRefuted(
+  name: string,
+  { properties, replays = [] }: Pick<RunReport, 'properties' | 'replays'>,
+  target?: string,
+): boolean {
+  const saved = savedPlansOf(name).map((plan) => `situations/${plan}`);
+  const stored = replays.filter(
+    (one) => one.target === target && one.names.map(currentName).includes(name),
+  );
+  // A situation has checks that the replay of its plan lacks, so its own failure counts for more.
+  const results = properties.filter(
+    (one) =>
+      one.target === target &&
+      (saved.includes(checkNameOf(one)) ||
+        stored.some(
+          ({ signature }) => signature === one.finding?.signature && placeOf(one) === 'situations',
+        )),
+  );
+  if (results.some(({ verdict }) => verdict === 'fail')) return false;
+  // A pass has a reason only if it lacks the proof that its event occurred.
+  if (results.some(({ verdict, reason }) => verdict === 'ok' && !reason)) return true;
+  return stored.length > 0 && stored.every(({ outcome }) => outcome === 'fixed');
 }

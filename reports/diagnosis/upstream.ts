@@ -90,10 +90,10 @@ export function isEtcd({ name, version = '' }: TestedStore): 'yes' | 'maybe' | '
   return /^(?:endpoints$|etcd )/.test(name) && !emulatedVersions.includes(version) ? 'maybe' : 'no';
 }
 
-/** Returns the etcd releases that the members ran, excluding pre-releases. */
+/** Returns the etcd releases that the members ran, including pre-releases. */
 export function releasesOf({ version = '', members = [] }: TestedStore): readonly string[] {
   const versions = [...version.split(', '), ...members.flatMap(({ versions }) => versions)];
-  return [...new Set(versions)].filter((text) => /^3\.\d+\.\d+$/.test(text));
+  return [...new Set(versions)].filter((text) => /^3\.\d+\.\d+/.test(text));
 }
 
 function matchForStore(
@@ -174,7 +174,7 @@ export function candidateIssues(checkId: string, finding: Finding): readonly Can
   // An issue that is accepted with its plan must not cover a failure that differs from that plan.
   const excluded = finding.crash ? [] : (finding.differsFrom ?? []).map(currentName);
   return upstreamIssues
-    .filter(({ id }) => !excluded.includes(id))
+    .filter((issue) => !excluded.includes(issue.id) && !('isShownBy' in issue))
     .flatMap((issue) => candidateOf(issue, checkId, finding) || []);
 }
 

@@ -39,6 +39,8 @@ export interface UpstreamIssue {
   readonly category?: Category;
   /** The checks that detect the defect. A string is short for `{ check: id }`. */
   readonly checks: readonly (string | Symptom)[];
+  /** The situations in `chaos/plans/saved` that fail on every affected build. A race has none. */
+  readonly savedPlans?: readonly string[];
   /** A trait that identifies the defect, whichever check was running. */
   readonly trait?: string;
   readonly panics?: readonly Panic[];
@@ -48,10 +50,11 @@ export interface UpstreamIssue {
   readonly isIntended?: true;
   /** Set when only some deployments have the defect. */
   readonly deployment?: { readonly name?: RegExp; readonly memberCount?: number };
-  readonly trigger: Trigger;
+  /** Default: unknown. */
+  readonly trigger?: Trigger;
   /** Whether Kubernetes sends the triggering requests. Default: unknown. */
   readonly isSentByKubernetes?: boolean;
-  /** The first affected release of each release line, oldest first. Default: all releases. */
+  /** The first release of each line that is known to be affected, oldest first. Default: all. */
   readonly introducedIn?: readonly string[];
   /**
    * The first fixed release of each minor version, oldest first. An unlisted minor version has the
@@ -59,9 +62,10 @@ export interface UpstreamIssue {
    * has a fix. Undefined means that the fix is unknown.
    */
   readonly fixedIn?: readonly string[];
-  /** If the fix is unknown: per minor version, the newest release seen to have the defect. */
-  readonly seenIn?: readonly string[];
 }
+
+/** The list says nothing about earlier releases. */
+const OLDEST_RELEASE = '3.4.0';
 
 /** The newest etcd releases that the issues were checked against. 3.4.45 is the final 3.4. */
 export const newestReleases = ['3.4.45', '3.5.37', '3.6.18', '3.7.5'] as const;
@@ -99,22 +103,17 @@ export function isFixedIn({ fixedIn = [] }: UpstreamIssue, version: string): boo
   return includesChange(fixedIn, version);
 }
 
-/** Whether `version` has the defect. Returns false if that is unknown. */
+/** A defect applies until its fix is recorded. A pre-release counts as the release it leads to. */
 export function affects(issue: UpstreamIssue, version: string): boolean {
-  const { introducedIn, fixedIn, seenIn = [] } = issue;
-  if (compareVersions(version, releaseLineOf(newestReleases[0])) < 0) return false;
-  if (introducedIn !== undefined && !includesChange(introducedIn, version)) return false;
-  if (fixedIn !== undefined) return !isFixedIn(issue, version);
-  return seenIn.some(
-    (seen) => releaseLineOf(seen) === releaseLineOf(version) && compareVersions(version, seen) <= 0,
-  );
+  const { introducedIn = [OLDEST_RELEASE] } = issue;
+  return includesChange(introducedIn, version) && !isFixedIn(issue, version);
 }
 
 /** Describes the affected and fixed versions, such as `since 3.5.0; fixed in 3.5.6`. */
 export function describeVersions(issue: UpstreamIssue): string {
-  const { introducedIn, fixedIn, seenIn = [] } = issue;
+  const { introducedIn, fixedIn } = issue;
   const sinceText = introducedIn === undefined ? '' : `since ${introducedIn.join(', ')}; `;
-  if (fixedIn === undefined) return `${sinceText}fix unknown; seen in ${seenIn.join(', ')}`;
+  if (fixedIn === undefined) return `${sinceText}fix unknown`;
   if (fixedIn.length === 0)
     return `${sinceText}not fixed in any release up to ${newestReleases.at(-1)}`;
   const unfixed = newestReleases.filter((release) => affects(issue, release)).map(releaseLineOf);

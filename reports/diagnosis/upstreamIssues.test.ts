@@ -18,7 +18,7 @@ describe('the affected releases of an upstream issue', () => {
     [22376, ['3.4.34', '3.6.0', '3.7.6'], ['3.4.33', '3.5.15']],
     [13435, ['3.4.19', '3.5.6'], ['3.4.20', '3.5.7', '3.6.0']],
     [18667, ['3.4.0', '3.6.18'], ['3.3.27', '3.7.0']],
-    [15247, ['3.5.37', '3.6.0'], ['3.5.38', '3.8.0']],
+    [15247, ['3.5.38', '3.6.0', '3.8.0'], ['3.3.27']],
   ])('issue #%d affects versions %j but not %j', (number, affected, others) => {
     expect([...affected, ...others].filter((one) => affects(issue(number), one))).toEqual(affected);
   });
@@ -28,14 +28,13 @@ describe('the affected releases of an upstream issue', () => {
       'fixed in 3.5.33, 3.6.14, 3.7.1; not fixed in 3.4',
       'since 3.5.0; fixed in 3.5.6',
       'not fixed in any release up to 3.7.5',
-      'fix unknown; seen in 3.4.23, 3.5.37, 3.6.18, 3.7.5',
+      'fix unknown',
     ]);
   });
 
   it.each(upstreamIssues)('are listed once per minor, oldest first: $id', (entry) => {
     expect(upstreamIssues.filter(({ id }) => id === entry.id)).toHaveLength(1);
-    expect(entry.fixedIn === undefined).toBe(entry.seenIn !== undefined);
-    for (const releases of [entry.fixedIn, entry.introducedIn, entry.seenIn]) {
+    for (const releases of [entry.fixedIn, entry.introducedIn]) {
       const lines = (releases ?? []).map(releaseLineOf);
       expect(lines).toEqual([...new Set(lines)].sort(compareVersions));
     }

@@ -11,6 +11,7 @@ import { accessIssues } from './accessIssues';
 import { generatedSymptoms } from './generatedSymptoms';
 import { kineIssues } from './kineIssues';
 import { leaseIssues } from './leaseIssues';
+import { namedDefects } from './namedDefects';
 import { requestCrash, requestIssues } from './requestIssues';
 import type { UpstreamIssue } from './upstreamIssue';
 
@@ -28,6 +29,7 @@ const issues: readonly UpstreamIssue[] = [
       { check: 'requests-agreement', traits: ['txn', 'rejected'] },
       'permissions-refused-transactions',
     ],
+    savedPlans: ['permissions-refused-transactions'],
     trigger: 'client',
     isSentByKubernetes: false,
     fixedIn: ['3.7.0'],
@@ -174,6 +176,7 @@ const issues: readonly UpstreamIssue[] = [
       { check: 'watches-over-a-snapshot', traits: ['repeated'] },
       { check: 'watches-over-a-snapshot', traits: ['out-of-order'] },
     ],
+    savedPlans: ['watches-over-a-snapshot'],
     trigger: 'fault',
     isSentByKubernetes: true,
     fixedIn: ['3.4.25', '3.5.8'],
@@ -185,6 +188,7 @@ const issues: readonly UpstreamIssue[] = [
       'progress-before-the-start',
       { check: 'watches-over-a-snapshot', traits: ['before-start'] },
     ],
+    savedPlans: ['progress-before-the-start'],
     trigger: 'client',
     fixedIn: ['3.4.38', '3.5.22', '3.6.2'],
   },
@@ -219,6 +223,7 @@ const issues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#18089',
     title: 'A watch from the compacted revision misses a deletion at that revision',
     checks: ['watch-from-compaction'],
+    savedPlans: ['watch-from-compaction'],
     trigger: 'client',
     isSentByKubernetes: true,
     fixedIn: ['3.4.34', '3.5.16'],
@@ -260,6 +265,7 @@ const issues: readonly UpstreamIssue[] = [
     formerId: 'etcd-io/etcd#22167',
     title: 'Nested transactions write while the NOSPACE alarm is raised',
     checks: [{ check: 'nested-writes-without-space', traits: ['nested'] }],
+    savedPlans: ['nested-writes-without-space'],
     trigger: 'client',
     isSentByKubernetes: false,
     fixedIn: ['3.5.33', '3.6.14', '3.7.1'],
@@ -268,6 +274,7 @@ const issues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#21694',
     title: 'A learner becomes a voter when its peer URLs are updated',
     checks: ['learner-after-an-update'],
+    savedPlans: ['learner-after-an-update'],
     trigger: 'administrator',
     isSentByKubernetes: false,
     fixedIn: ['3.5.31', '3.6.12'],
@@ -284,6 +291,7 @@ const issues: readonly UpstreamIssue[] = [
     id: 'etcd-io/etcd#20893',
     title: 'A learner is still a member after --force-new-cluster',
     checks: [{ check: 'forced-cluster-from-the-snapshot', kinds: ['recovered-members'] }],
+    savedPlans: ['forced-cluster-from-the-snapshot'],
     trigger: 'administrator',
     isSentByKubernetes: false,
     fixedIn: ['3.5.25', '3.6.6'],
@@ -293,30 +301,31 @@ const issues: readonly UpstreamIssue[] = [
     isIntended: true,
     title: 'A learner panics when it is started with --force-new-cluster',
     checks: ['forced-cluster-from-a-learner'],
+    savedPlans: ['forced-cluster-from-a-learner'],
     trigger: 'administrator',
     isSentByKubernetes: false,
-    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#10650',
     title: 'After a compacted watch, the gRPC proxy sends no events to new watches of the key',
     checks: [{ check: 'proxy-watches-after-errors', kinds: ['proxy-watch-after-compacted'] }],
+    savedPlans: ['proxy-watches-after-errors'],
     trigger: 'client',
     isSentByKubernetes: false,
-    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#19296',
     title: 'New watches through the gRPC proxy hang once an older token is no longer valid',
     checks: [{ check: 'proxy-watches-after-denials', kinds: ['proxy-watch-after-old-token'] }],
+    savedPlans: ['proxy-watches-after-denials'],
     trigger: 'client',
     isSentByKubernetes: false,
-    seenIn: ['3.4.23', '3.5.37', '3.6.18', '3.7.5'],
   },
   {
     id: 'etcd-io/etcd#14296',
     title: 'A denied watch cancels the watch with id 0 on its stream',
     checks: [{ check: 'watches-after-denials', kinds: ['watch-after-denied'] }],
+    savedPlans: ['watches-after-denials'],
     trigger: 'client',
     isSentByKubernetes: false,
     fixedIn: ['3.4.22', '3.5.6'],
@@ -383,7 +392,7 @@ const issues: readonly UpstreamIssue[] = [
     checks: [],
     trigger: 'administrator',
     isSentByKubernetes: false,
-    fixedIn: [],
+    fixedIn: ['3.8.0'],
   },
   {
     id: 'etcd:first-events-without-prev-kv',
@@ -406,5 +415,6 @@ export const upstreamIssues: readonly UpstreamIssue[] = [
     ...issue,
     checks: [...issue.checks, ...(generatedSymptoms[issue.id] ?? [])],
   })),
+  ...namedDefects,
   ...kineIssues,
 ];

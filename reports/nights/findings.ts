@@ -46,11 +46,12 @@ function symptomsIn(
   return groupBy(tracks, ({ run, property }) => byName.get(nameOf(run, property.symptomOf)));
 }
 
-/** Finds the root cause of each of these failed checks, ignoring the other checks of its run. */
+/** Finds the root cause of each of these failed checks, ignoring the other failures of its run. */
 function causesOf(tracks: readonly CheckTrack[]): ReadonlyMap<PropertyResult, RootCause> {
   const causes = [...new Set(tracks.map(({ run }) => run))].flatMap((run) => {
-    const properties = tracks.filter((track) => track.run === run).map(({ property }) => property);
-    return diagnose({ ...run, properties });
+    const failures = tracks.filter((track) => track.run === run).map(({ property }) => property);
+    const passes = run.properties.filter(({ verdict }) => verdict === 'ok');
+    return diagnose({ ...run, properties: [...failures, ...passes] });
   });
   return new Map(
     causes.flatMap((cause) => [...cause.properties, ...cause.symptoms].map((one) => [one, cause])),
