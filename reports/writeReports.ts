@@ -1,5 +1,5 @@
 /** Writes all report files of a run into its directory, and reads a stored run back. */
-import { createReadStream, readFileSync } from 'node:fs';
+import { createReadStream, existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 
 import { createReader, encodeHistory, type History } from '../src/history';
@@ -66,6 +66,12 @@ async function readHistory(file: string): Promise<History> {
   return reader.end();
 }
 
+/** A result names its plans by their first paths, but the run may have been moved since. */
+function relocated(file: string, directory: string): string {
+  const parts = file.split('/');
+  return parts.map((_, i) => join(directory, ...parts.slice(i))).find(existsSync) ?? file;
+}
+
 export interface ReadRunOptions {
   /**
    * Whether to tolerate an unreadable history, keeping only its counts and adding a note. By
@@ -83,10 +89,12 @@ export async function readRun(
   { skipsBadHistories = false }: ReadRunOptions = {},
 ): Promise<RunReport> {
   const text = readFileSync(join(directory, 'result.json'), 'utf8');
-  const { histories = [] } = JSON.parse(text) as Partial<StoredResult>;
+  const stored = JSON.parse(text, (key, value: string) =>
+    key === 'planFile' ? relocated(value, resolve(directory)) : value,
+  ) as StoredResult;
   const historiesByFile = new Map<string, History>();
   const notes: string[] = [];
-  for (const { name, file } of histories) {
+  for (const { name, file } of stored.histories ?? []) {
     if (file === undefined) continue;
     try {
       historiesByFile.set(file, await readHistory(join(directory, file)));
@@ -97,6 +105,6 @@ export async function readRun(
       );
     }
   }
-  const report = parseResultJson(text, historiesByFile);
+  const report = parseResultJson(JSON.stringify(stored), historiesByFile);
   return { ...report, notes: [...report.notes, ...notes] };
 }
