@@ -97,10 +97,11 @@ function mergeResults(group: readonly RunResult[]): PropertyResult {
 function combineJobs(groups: readonly (readonly RunResult[])[]): readonly PropertyResult[] {
   const newIds = new Map<string, string>();
   const results = groups.flatMap((group): readonly RunResult[] => {
-    const failures = group.filter(({ property }) => property.verdict === 'fail');
-    if (group.length === 1) return group;
-    if (failures.length <= 1) return [worstWithTotals(group)];
-    return failures.map(({ run, property }, i) => {
+    // An inconclusive result outranks a known failure, whose entry may yet be deleted.
+    const worst = worstOf(group.map(({ property }) => property));
+    const kept = group.filter(({ property }) => property.verdict === 'fail' || property === worst);
+    if (kept.length === 1) return [withTotals(kept[0]!, group)];
+    return kept.map(({ run, property }, i) => {
       if (i === 0) return { run, property };
       const id = `${property.id} in ${run}`;
       newIds.set(`${run} ${property.id}`, id);
@@ -114,12 +115,10 @@ function combineJobs(groups: readonly (readonly RunResult[])[]): readonly Proper
   });
 }
 
-function worstWithTotals(group: readonly RunResult[]): RunResult {
-  const results = group.map(({ property }) => property);
-  const worst = worstOf(results);
+function withTotals({ run, property }: RunResult, group: readonly RunResult[]): RunResult {
   // Only operations, faults and seconds add up across jobs; the number of members does not.
-  const evidence = { ...worst.evidence, ...totalsOf(results) };
-  return { run: group[results.indexOf(worst)]!.run, property: { ...worst, evidence } };
+  const evidence = { ...property.evidence, ...totalsOf(group.map((one) => one.property)) };
+  return { run, property: { ...property, evidence } };
 }
 
 function totalsOf(results: readonly PropertyResult[]): Evidence {

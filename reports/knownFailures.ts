@@ -5,7 +5,8 @@
  * one check, whatever makes it fail. Both also cover the failures that follow from theirs, except
  * crashes, which need their own entry. Known failures are still shown, with their reason.
  */
-import type { Finding } from '../models/check';
+import { isSevere, type Finding } from '../models/check';
+import { describeTrial } from './changeText';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
 import { isRefuted, listedNamesOf } from './diagnosis/listedDefects';
@@ -23,7 +24,7 @@ export function parseKnownFailures(text: string): readonly KnownFailure[] {
   return readKnownFile(text).entries.map(({ entry }) => entry);
 }
 
-export type MarkableReport = DiagnosisInput & Pick<RunReport, 'notes' | 'target'>;
+export type MarkableReport = DiagnosisInput & Pick<RunReport, 'notes' | 'target' | 'baseline'>;
 
 /** The check result that a known.yaml entry is matched against. */
 export interface MatchSubject {
@@ -148,13 +149,27 @@ export function defectNamesIn(
   return { names, isCrash };
 }
 
-/** Marks the report's known failures, and adds notes about expired or unused entries. */
+/** Returns the mark that a comparison gave a result, which an entry may have overwritten since. */
+function markOfTrial({ known, trial }: PropertyResult, report: MarkableReport): string | undefined {
+  if (!known || !trial || trial.outcome === 'regression') return undefined;
+  // A severe defect fails a night even if the accepted build has it too.
+  const cause = report.properties.find(
+    (one) => one.finding?.signature === trial.signature,
+  )?.finding;
+  return report.baseline?.sinceAccepted && cause && isSevere(cause)
+    ? undefined
+    : describeTrial(trial);
+}
+
+/**
+ * Marks the failures that these entries accept, and removes the marks of any earlier entries. Adds
+ * notes about expired or unused entries.
+ */
 export function withKnown<T extends MarkableReport>(
   report: T,
   known: readonly KnownFailure[],
   today: string,
 ): T {
-  if (known.length === 0) return report;
   const unmarked = withoutKnownMarks(report);
   const { names, isCrash } = defectNamesIn(unmarked, (cause) => [
     ...namesOf(cause),
@@ -192,11 +207,12 @@ export function withKnown<T extends MarkableReport>(
     const entry = entryOf(cause, [...path, one]);
     return isCrash(one) && entry?.promise === undefined ? undefined : entry;
   };
-  const properties = report.properties.map((property, i): PropertyResult => {
-    const entry = entryOf(unmarked.properties[i]!, []);
-    const expiry = expiries.get(unmarked.properties[i]!);
-    if (entry === undefined) return { ...property, ...(expiry && { expiry }) };
-    return { ...property, known: describeKnownFailure(entry) };
+  const properties = unmarked.properties.map((property, i): PropertyResult => {
+    const entry = entryOf(property, []);
+    if (entry !== undefined) return { ...property, known: describeKnownFailure(entry) };
+    const mark = markOfTrial(report.properties[i]!, report);
+    const expiry = expiries.get(property);
+    return { ...property, ...(mark && { known: mark }), ...(expiry && { expiry }) };
   });
   const targets = new Set([
     report.target.name,

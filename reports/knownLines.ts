@@ -37,6 +37,10 @@ export function storedSignature(signature: string): string {
   return `stored:${crc32(signature).toString(16).padStart(8, '0')}`;
 }
 
+export function today(): string {
+  return new Date().toISOString().slice(0, 10);
+}
+
 /** Returns the expiry date of an entry created at `time`; undefined if `time` is invalid. */
 export function expiryDateFrom(time: string | undefined): string | undefined {
   const expiryMs = Date.parse(time ?? '') + EXPIRY_DAYS * DAY_MS;

@@ -5,10 +5,13 @@
  * preserved. No entry is removed, because one run does not reach every defect. No entry is
  * extended, because the expiry date exists to make someone review the failure again.
  */
-import { isMap, isSeq, parseDocument, type Document, type Scalar, type YAMLSeq } from 'yaml';
+import { isMap, isSeq, type Scalar } from 'yaml';
 
+import { groupBy } from '../src/basics/lists';
+import { counted } from '../src/basics/words';
+import { targetText } from './checkNames';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
-import { isListedFor, isRefuted } from './diagnosis/listedDefects';
+import { isListedFor, isRefuted, listedNamesOf } from './diagnosis/listedDefects';
 import { hasTargets } from './diagnosis/overview';
 import { upstreamIssues } from './diagnosis/upstreamIssues';
 import {
@@ -32,11 +35,34 @@ export interface KnownUpdate {
   readonly messages: readonly string[];
 }
 
-/** Adds a run's findings to known.yaml. Throws a `KnownFailuresError` if the text is invalid. */
-export function updateKnown(text: string, run: MarkableReport, today: string): KnownUpdate {
+/** Later updates find the second group of entries by this comment, so it must never change. */
+const HEADING = '# Expected in this release, but not seen when they were added';
+
+/**
+ * Adds the findings of one run, or of several with the newest first, to known.yaml. Throws a
+ * `KnownFailuresError` if the text is invalid.
+ */
+export function updateKnown(
+  text: string,
+  input: MarkableReport | readonly MarkableReport[],
+  today: string,
+): KnownUpdate {
+  const runs = [input].flat();
+  const messages: string[] = [];
+  for (const run of runs) text = withFindings(text, run, today, messages);
+  for (const same of groupBy(runs, ({ target }) => targetText(target)).values())
+    text = withExpected(text, same, today, messages);
+  return { text, messages };
+}
+
+function withFindings(
+  text: string,
+  run: MarkableReport,
+  today: string,
+  messages: string[],
+): string {
   // Use today's date, so that new entries do not expire early if the run is old.
   const report = { ...withoutKnownMarks(run), startedAt: today };
-  const messages: string[] = [];
   const causes = separateCauses(report);
   let updatedText = text;
   // Edit from the end, so that the positions of the other entries stay valid.
@@ -71,31 +97,52 @@ export function updateKnown(text: string, run: MarkableReport, today: string): K
       if (!isListed) addedEntries.set(`${entry.finding} ${entry.target}`, entry);
     }
   }
-  const listed = new Set([...known, ...addedEntries.values()].map(({ finding }) => finding));
-  const expected = expectedIssues(report, today).filter(
-    ({ finding }) => !listed.has(finding) && !causes.some(({ signature }) => signature === finding),
-  );
-  const entries = [...addedEntries.values(), ...expected];
+  const entries = [...addedEntries.values()];
   messages.push(...entries.map(({ finding, reason }) => `added ${finding}: ${reason}`));
-  return { text: appendEntries(updatedText, entries.map(knownLine)), messages };
+  return withLines(updatedText, entries.map(knownLine), []);
 }
 
-/** Returns all defects that we list for this etcd release, since a later run may meet any. */
-function expectedIssues(report: MarkableReport, today: string): readonly KnownFailure[] {
+/** Adds all defects that we list for the etcd release of these runs, as a later run may meet any. */
+function withExpected(
+  text: string,
+  runs: readonly MarkableReport[],
+  today: string,
+  messages: string[],
+): string {
+  const report = runs[0]!;
   const { properties, target } = report;
   const isMixed = properties.some(
     ({ origin }) => origin && origin.target.version !== target.version,
   );
-  if (isMixed || hasTargets(properties)) return [];
+  if (isMixed || hasTargets(properties)) return text;
   const label = properties.find((one) => one.target)?.target;
+  const causes = runs.flatMap(separateCauses);
+  const covered = [
+    ...parseKnownFailures(text).map(({ finding }) => finding),
+    ...causes.map(({ signature }) => signature),
+  ];
   const issues = upstreamIssues.filter(
-    (one) => isListedFor(one, target) && !isRefuted(one.id, report, label),
+    (one) =>
+      isListedFor(one, target) && !covered.includes(one.id) && !isRefuted(one.id, report, label),
   );
-  return issues.map(({ id, title, panics }) => ({
-    finding: id,
-    reason: `expected in etcd ${target.version}: ${panics ? 'a crash' : title}`,
-    until: expiryDateFrom(today)!,
-  }));
+  const seenNames = causes.flatMap(({ finding }) => listedNamesOf(finding));
+  const seen: string[] = [];
+  const unseen: string[] = [];
+  const losses: string[] = [];
+  for (const { id, title, panics, damagesData } of issues) {
+    const reason = `expected in etcd ${target.version}: ${panics ? 'a crash' : title}`;
+    const line = knownLine({ finding: id, reason, until: expiryDateFrom(today)! });
+    if (seenNames.includes(id)) {
+      seen.push(line);
+      messages.push(`added ${id}: ${title}`);
+    } else {
+      unseen.push(line);
+      if (damagesData) losses.push(`of these, ${id} loses or corrupts data: ${title}`);
+    }
+  }
+  const summary = `added ${counted(unseen.length, 'defect')} of etcd ${target.version}`;
+  if (unseen.length > 0) messages.push(`${summary} as expected, but not seen`, ...losses);
+  return withLines(text, seen, unseen);
 }
 
 /**
@@ -133,27 +180,26 @@ function replaceWithSignature(text: string, { node }: ParsedEntry, signature: st
   return replaceSpan(key as Scalar, value as Scalar, `finding: ${yamlScalar(signature)}${lineEnd}`);
 }
 
-function appendEntries(text: string, lines: readonly string[]): string {
-  if (lines.length === 0) return text;
-  const { document } = readKnownFile(text);
-  const list = isSeq(document.contents) ? document.contents : undefined;
-  const newline = text.includes('\r\n') ? '\r\n' : '\n';
-  if (list?.flow || document.directives?.docEnd) {
-    return reformatWithEntries(document, list, lines).replaceAll('\n', newline);
-  }
-  const indent = list === undefined ? '' : / *$/.exec(text.slice(0, list.range![0]))![0];
-  const terminatedText = text === '' || text.endsWith('\n') ? text : `${text}${newline}`;
-  return `${terminatedText}${lines.map((line) => `${indent}${line}${newline}`).join('')}`;
+/** Adds the entries of seen defects above the heading, and those of the others below it. */
+function withLines(original: string, seen: readonly string[], unseen: readonly string[]): string {
+  if (seen.length + unseen.length === 0) return original;
+  const text = asBlockList(original);
+  const indent = /^ *(?=-\s)/m.exec(text)?.[0] ?? '';
+  const lines = text === '' ? [] : text.replace(/\r?\n?$/, '').split(/\r?\n/);
+  const indented = (line: string): string => indent + line;
+  if (unseen.length > 0 && !text.includes(HEADING)) lines.push(indented(HEADING));
+  const position = lines.findIndex((line) => line.includes(HEADING));
+  lines.splice(position + 1, 0, ...unseen.map(indented));
+  lines.splice(position < 0 ? lines.length : position, 0, ...seen.map(indented));
+  return [...lines, ''].join(original.includes('\r\n') ? '\r\n' : '\n');
 }
 
-/** Appends entries by reformatting the YAML, as needed for a `[...]` list or a `...` marker. */
-function reformatWithEntries(
-  document: Document,
-  list: YAMLSeq | undefined,
-  lines: readonly string[],
-): string {
-  const newEntries = parseDocument(lines.join('\n'), { schema: 'failsafe' }).contents as YAMLSeq;
-  if (list === undefined) document.contents = newEntries;
-  else Object.assign(list, { flow: false, items: [...list.items, ...newEntries.items] });
-  return document.toString({ lineWidth: 0 });
+/** Reformats a file to which no line can be added: one with a `[...]` list or a `...` marker. */
+function asBlockList(text: string): string {
+  const { document } = readKnownFile(text);
+  const { contents, directives } = document;
+  if (isSeq(contents) && contents.flow) contents.flow = false;
+  else if (!directives!.docEnd) return text;
+  directives!.docEnd = false;
+  return document.toString({ lineWidth: 0 }).replace(/^\[\] ?/m, '');
 }

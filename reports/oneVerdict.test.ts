@@ -42,10 +42,10 @@ it.each([
   expect(message.includes('inconclusive')).toBe(verdict === 'unknown');
 });
 
-it('JUnit has an error if only accepted failures were checked, since the exit code is 2', () => {
+it('JUnit has an error only if nothing was checked, since the exit code is 2', () => {
   const accepted = { ...loss, known: 'accepted' };
-  expect(writeJunit(reportOf(accepted))).toContain('errors="1"');
-  expect(writeJunit(reportOf(accepted, pass))).toContain('errors="0"');
+  expect(writeJunit(reportOf({ ...pass, verdict: 'skipped' }))).toContain('errors="1"');
+  expect(writeJunit(reportOf(accepted))).toContain('errors="0"');
 });
 
 it('the chat message says that a failure is no longer accepted because its entry expired', () => {

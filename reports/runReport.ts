@@ -300,14 +300,16 @@ export function peakMemoryMiB(series: readonly Series[]): number {
 }
 
 /**
- * Returns `fail` if any check failed, else `unknown` if any is inconclusive. Skipped checks and
- * known failures do not count, but if nothing was checked at all, the verdict is `unknown`.
+ * Returns `fail` if any check failed, else `unknown` if any is inconclusive. A run without a pass
+ * is `ok` only if it has known failures, and those kept no check from its verdict.
  */
 export function overallVerdict(
   properties: readonly Pick<PropertyResult, 'verdict' | 'known'>[],
 ): Verdict {
   const states = properties.map(stateOf);
-  return (['fail', 'unknown', 'ok'] as const).find((one) => states.includes(one)) ?? 'unknown';
+  const worst = (['fail', 'unknown', 'ok'] as const).find((one) => states.includes(one));
+  const isComplete = properties.every(({ verdict }) => verdict !== 'unknown');
+  return worst ?? (isComplete && states.includes('known') ? 'ok' : 'unknown');
 }
 
 /** Whether a run has inconclusive checks and none that passed or failed. */
@@ -331,15 +333,17 @@ export function symptomsOf(
 /** Returns the overall verdict as a sentence. */
 export function headline(properties: readonly PropertyResult[], showsCauseCount = true): string {
   const known = properties.filter((result) => result.known !== undefined).length;
-  if (known > 0) {
-    const otherResults = properties.filter((result) => result.known === undefined);
-    return `${headline(otherResults, showsCauseCount)}; ${counted(known, 'known failure')}`;
-  }
+  const verdict = describeChecks(properties, showsCauseCount);
+  return known === 0 ? verdict : `${verdict}; ${counted(known, 'known failure')}`;
+}
+
+function describeChecks(all: readonly PropertyResult[], showsCauseCount: boolean): string {
+  const properties = all.filter(({ known }) => known === undefined);
   const count = (verdict: Verdict): number =>
     properties.filter((property) => property.verdict === verdict).length;
   const checked = properties.length - count('skipped');
   const checks = (n: number): string => counted(n, 'check');
-  if (checked === 0) return 'Nothing was checked';
+  if (checked === 0) return overallVerdict(all) === 'ok' ? 'No new failure' : 'Nothing was checked';
   const failed = count('fail');
   const inconclusive = count('unknown');
   const verb = plural(inconclusive, 'was', 'were');

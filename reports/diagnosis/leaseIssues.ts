@@ -59,6 +59,7 @@ export const leaseIssues: readonly UpstreamIssue[] = [
       { check: 'stored-leases', traits: ['extreme lease'] },
     ],
     savedPlans: ['keys-that-changed-their-lease', 'stored-leases'],
+    damagesData: true,
     trigger: 'fault',
     isSentByKubernetes: false,
     fixedIn: ['3.4.20', '3.5.3'],

@@ -43,6 +43,7 @@ export const namedDefects: readonly NamedDefect[] = [
     id: 'etcd:loss-after-snapshot',
     title: 'A member silently lacks committed writes after a power failure that follows a snapshot',
     checks: ['crash-points'],
+    damagesData: true,
     introducedIn: ['3.5.0'],
     isShownBy: ({ traits, neededFaults, crash }) =>
       crash === undefined &&
@@ -57,6 +58,7 @@ export const namedDefects: readonly NamedDefect[] = [
     id: 'etcd:power-failure-in-restart',
     title: 'A kill during a commit and a power failure during the restart corrupt the database',
     checks: ['crash-points'],
+    damagesData: true,
     introducedIn: ['3.7.5'],
     isShownBy: ({ traits, crash }) => crash !== undefined && hasAll(traits, 'recovery', 'power'),
   },

@@ -25,6 +25,7 @@ export const requestIssues: readonly UpstreamIssue[] = [
         traits: [...overlapTraits, 'compact'],
       },
     ],
+    damagesData: true,
     trigger: 'client',
     isSentByKubernetes: false,
     introducedIn: ['3.4.34', '3.5.16'],

@@ -37,6 +37,8 @@ export interface UpstreamIssue {
   readonly title: string;
   /** Set if the defect is known to be more severe than the failures by which it is found. */
   readonly category?: Category;
+  /** Set if it loses or corrupts stored data, which a user must hear of before accepting it. */
+  readonly damagesData?: true;
   /** The checks that detect the defect. A string is short for `{ check: id }`. */
   readonly checks: readonly (string | Symptom)[];
   /** The situations in `chaos/plans/saved` that fail on every affected build. A race has none. */

@@ -65,7 +65,7 @@ function countedAs({ verdict, known }: PropertyResult): Verdict {
   return known === undefined ? verdict : 'skipped';
 }
 
-/** A run in which nothing passed has no verdict, but CI would show its skipped cases as green. */
+/** A run that checked nothing has no verdict, but CI would show its skipped cases as green. */
 function withVerdictCase(report: RunReport): RunReport {
   const { properties } = report;
   const hasError = properties.some((result) => countedAs(result) === 'unknown');

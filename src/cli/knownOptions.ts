@@ -9,7 +9,7 @@ import {
   type MarkableReport,
 } from '../../reports';
 import { describeExpiry, isCurrent, unmatchableNotes } from '../../reports/knownFailures';
-import { KNOWN_BYTES_MAX } from '../../reports/knownLines';
+import { KNOWN_BYTES_MAX, today } from '../../reports/knownLines';
 import { acceptedPlans } from '../../reports/storedPlans';
 import { realPathOf, rewriteText } from '../../reports/writeAtomically';
 import { counted } from '../basics/words';
@@ -65,10 +65,6 @@ function textOf(path: string): string {
   return existsSync(path) ? readText(path, KNOWN_BYTES_MAX) : '';
 }
 
-function today(): string {
-  return new Date().toISOString().slice(0, 10);
-}
-
 /** Marks the report's known failures. With `--update-known`, it updates the file first. */
 export function markKnown<T extends MarkableReport>(
   report: T,
@@ -91,12 +87,8 @@ export function accept(reports: readonly MarkableReport[], known: KnownFile): Kn
   try {
     // Read the file again, because a user or another run may have changed it since.
     const oldText = textOf(path);
-    let text = oldText;
-    for (const report of reports) {
-      const update = updateKnown(text, report, today());
-      text = update.text;
-      messages.push(...update.messages);
-    }
+    const { text, messages: changes } = updateKnown(oldText, reports, today());
+    messages.push(...changes);
     const newEntries = parseKnownFailures(text);
     const plans = new Map(reports.flatMap((report) => [...acceptedPlans(report, newEntries)]));
     const count = storePlans(planFolderOf(path), plans);

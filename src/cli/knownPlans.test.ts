@@ -40,6 +40,14 @@ it('a plan whose entry was deleted is not replayed, and gets a warning', () => {
   expect(write).toHaveBeenCalledTimes(4);
 });
 
+it('a search is not told to accept the finding of an expired entry', () => {
+  const entries = [
+    { finding: 'lost', reason: 'expired', until: '2020-01-01' },
+    { finding: 'stale', reason: 'current', until: '2999-01-01' },
+  ];
+  expect(earlierDefects({ known: { path: 'none.yaml', entries } }).accepted).toEqual(['stale']);
+});
+
 describe('a stored plan', () => {
   const shows = { signature: 'lost', title: 'Lost', runs: 1, failures: 1 };
   const intact = planText({ cluster: { members: 1 }, steps: [{ f: 'status' }] }, shows);

@@ -13,6 +13,8 @@ import { parsePlan, withFormatRepaired } from '../../chaos/plans/format/planFile
 import { byProgress } from '../../chaos/plans/triage/stored';
 import type { KnownFailure } from '../../reports';
 import type { StoredPlan } from '../../reports/changes';
+import { isCurrent } from '../../reports/knownFailures';
+import { today } from '../../reports/knownLines';
 import { storedRuns } from '../../reports/nights/storedRuns';
 import { isPlanOf, plansOfRun, withoutFixed } from '../../reports/storedPlans';
 import { rewriteText } from '../../reports/writeAtomically';
@@ -46,10 +48,10 @@ export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefec
     earlier === undefined || !existsSync(earlier)
       ? []
       : orUsageError(`--earlier ${earlier}`, () => plansOfRuns(earlier));
-  const names = known?.entries.flatMap(({ finding }) => finding ?? []) ?? [];
+  const current = known?.entries.filter((entry) => isCurrent(entry, today())) ?? [];
   return {
     plans: [...accepted, ...seen],
-    accepted: names,
+    accepted: current.flatMap(({ finding }) => finding ?? []),
     isBlind: blind,
   };
 }
