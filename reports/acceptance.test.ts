@@ -81,7 +81,7 @@ it.each<[string, string, PropertyResult[]]>([
   expect([overallVerdict(results), headline(results)]).toEqual([verdict, text]);
 });
 
-it('a moved run names its own copy of a plan, and keeps the path of a plan that it lacks', async () => {
+it('a moved run names its own copy of a plan, if it has one', async () => {
   const files = [join(ROOT, 'first/explore/plan-1.json'), join(ROOT, 'mine/plan-1.json')];
   const results = files.map((planFile) => failure('kv/durable', findingKinds.lost, { planFile }));
   const directory = stored('first', reportWith(...results));

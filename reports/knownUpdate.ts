@@ -102,7 +102,7 @@ function withFindings(
   return withLines(updatedText, entries.map(knownLine), []);
 }
 
-/** Adds all defects that we list for the etcd release of these runs, as a later run may meet any. */
+/** Adds all defects that we list for the release of these runs, as a later run may meet any. */
 function withExpected(
   text: string,
   runs: readonly MarkableReport[],

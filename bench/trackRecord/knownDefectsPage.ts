@@ -176,10 +176,11 @@ export function knownDefectsPage(record: Releases): string {
   return page('Known defects', 'knownDefectsPage', [
     'A report links a finding to an upstream issue when the store, version and symptom match.',
     'A defect applies to every later release until its fix is recorded here. A pre-release, such ' +
-      'as the 3.8.0-alpha.0 of a build from the main branch, counts as the release that it leads to.',
+      'as the 3.8.0-alpha.0 of the main branch, counts as the release that it leads to.',
     'A check in bold is a saved plan that fails on every build with the defect. If it passes, or ' +
-      'all [stored plans](../ci/what-changed.md#stored-plans) of the defect do, the build lacks the ' +
-      'defect. That run attributes no finding to it, and its entry in `known.yaml` accepts nothing.',
+      'all [stored plans](../ci/what-changed.md#stored-plans) of the defect do, the build lacks ' +
+      'the defect. That run attributes no finding to it, and its entry in `known.yaml` accepts ' +
+      'nothing.',
     'A default `crucible verify` run includes every short [situation](checks.md#situations) ' +
       '(fixed test), most of which were written for one of these defects. The defects that ' +
       'only a scenario finds need `crucible chaos`. The check `generated-cases` belongs to ' +

@@ -97,11 +97,10 @@ describe('a defect whose plans pass', () => {
   });
 
   it.each([
-    ['kv/linearizable', false],
-    ['situations/stored-alarms', true],
-  ])('accepts a failure of %s that has the signature of the plan: %s', (id, isAccepted) => {
-    const replays = [replay('fixed', { names: ['own'], signature: 'own' })];
-    const run = runWith([{ ...failure, id }], replays);
+    ['fixed', false],
+    ['present', true],
+  ] as const)('is accepted by its signature if its plan is %s: %s', (outcome, isAccepted) => {
+    const run = runWith([failure], [replay(outcome, { names: ['own'] })]);
     const { properties, notes } = withKnown(run, [{ finding: 'own', reason: 'old' }], TODAY);
     expect(properties[0]!.known !== undefined).toBe(isAccepted);
     expect(notes.join().includes('own accepts nothing')).toBe(!isAccepted);

@@ -1,6 +1,6 @@
 /** Says which listed defects a build has: by its release, and by the plans that ran on it. */
 import type { Finding } from '../../models/check';
-import { checkNameOf, placeOf } from '../checkNames';
+import { checkNameOf } from '../checkNames';
 import type { RunReport } from '../runReport';
 import { namedDefects, type NamedDefect } from './namedDefects';
 import {
@@ -39,11 +39,10 @@ export function listedNamesOf(finding: Finding): readonly string[] {
 export function listedDefectOf(
   checkId: string,
   finding: Finding,
-  store: TestedStore,
-): string | undefined {
   // The size in the report of a store says nothing about the cluster of this failure.
-  const { memberCount: _, ...release } = store;
-  const upstream = upstreamOf(candidateIssues(checkId, finding), release, clusterSizeOf(finding));
+  { memberCount: _, ...store }: TestedStore,
+): string | undefined {
+  const upstream = upstreamOf(candidateIssues(checkId, finding), store, clusterSizeOf(finding));
   if (upstream !== undefined && upstream.condition === undefined) return upstream.id;
   return defectsListedFor(store).find((one) => one.isShownBy(finding) || one.isCauseOf?.(finding))
     ?.id;
@@ -64,20 +63,14 @@ export function isRefuted(
   target?: string,
 ): boolean {
   const saved = savedPlansOf(name).map((plan) => `situations/${plan}`);
-  const stored = replays.filter(
-    (one) => one.target === target && one.names.map(currentName).includes(name),
-  );
-  // A situation has checks that the replay of its plan lacks, so its own failure counts for more.
   const results = properties.filter(
-    (one) =>
-      one.target === target &&
-      (saved.includes(checkNameOf(one)) ||
-        stored.some(
-          ({ signature }) => signature === one.finding?.signature && placeOf(one) === 'situations',
-        )),
+    (one) => one.target === target && saved.includes(checkNameOf(one)),
   );
   if (results.some(({ verdict }) => verdict === 'fail')) return false;
   // A pass has a reason only if it lacks the proof that its event occurred.
   if (results.some(({ verdict, reason }) => verdict === 'ok' && !reason)) return true;
+  const stored = replays.filter(
+    (one) => one.target === target && one.names.map(currentName).includes(name),
+  );
   return stored.length > 0 && stored.every(({ outcome }) => outcome === 'fixed');
 }

@@ -203,7 +203,7 @@ describe('any failures, also with causes that are missing or in a circle', () =>
     fc.assert(
       fc.property(failures, (properties) => {
         const report = reportWith(...properties, legacyFailure('headers'));
-        const yaml = diagnose(report)
+        const yaml = diagnose(withKnown(report, [], '2026-04-30'))
           .flatMap(({ knownYaml }) => knownYaml)
           .join('\n');
         const marked = withKnown(report, parseKnownFailures(yaml), '2026-04-30');
