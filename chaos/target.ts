@@ -175,7 +175,7 @@ export interface ClusterDescription {
 
 /** What is known about the flags of a store. */
 export interface FlagChoices {
-  /** The output of `--help` of each program that members may run, if these take etcd's flags. */
+  /** The full help of each program that members may run, if these take etcd's flags. */
   readonly helpTexts: readonly string[];
   /** Whether all those programs accept a flag that their help omits. Default: they do not. */
   readonly accepts?: (flag: string) => boolean;

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { assertMixable, versionOf } from './binaryVersions';
+import { assertMixable, helpOf, versionOf } from './binaryVersions';
 import { cheapHashFlags, versionsOf, versionedFlags } from './etcdProcess';
 import { RunningVersions } from './runningVersions';
 
@@ -21,6 +21,14 @@ function writeBinary(name: string, output: string): string {
   chmodSync(path, 0o755);
   return path;
 }
+
+it.each([
+  ['--help', '--name'],
+  ['--help-all', '--help-all'],
+])('the full help comes from %s if the help lists %s', (flag, listed) => {
+  const program = writeBinary(`lists${listed}`, `  ${listed}  text\nprinted for '"$1"'.`);
+  expect(helpOf(program, [])).toContain(`printed for ${flag}.`);
+});
 
 describe('reading the version of a binary', () => {
   it('parses the version from the output of --version', () => {

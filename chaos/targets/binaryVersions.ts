@@ -60,12 +60,15 @@ function printedVersionOf(command: string): string {
   );
 }
 
-/** Returns all that a program prints for `--help`. */
+/** Returns a program's full help. A `--help` that lists `--help-all`, as ours does, omits flags. */
 export function helpOf(command: string, argvPrefix: readonly string[]): string {
-  return outputOf(command, [...argvPrefix, '--help'], () => {
-    const { stdout, stderr } = query(command, [...argvPrefix, '--help']);
-    return stdout + stderr;
-  });
+  const printedFor = (flag: string): string =>
+    outputOf(command, [...argvPrefix, flag], () => {
+      const { stdout, stderr } = query(command, [...argvPrefix, flag]);
+      return stdout + stderr;
+    });
+  const help = printedFor('--help');
+  return /^\s+--help-all\s/m.test(help) ? printedFor('--help-all') : help;
 }
 
 /** Whether each etcd has accepted a flag. */
