@@ -2,6 +2,7 @@
  * Breaks a correct chaos test in random ways. The member only runs `sleep`; the store is in this
  * process, and may forget everything whenever the member is down.
  */
+import assert from 'node:assert';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -212,6 +213,7 @@ describe('a chaos test', () => {
 
     it.each<[string, (cluster: TestCluster) => unknown]>([
       ['failure: the fault "kill all" was never injected', withClients(() => faults.kill('all'))],
+      ['warning: the fault "kill all" was never injected', () => assert.ok(faults.kill('all'))],
       [
         'warning: .*compares no data',
         (cluster) => kill(cluster).then(() => expect(cluster).toHold()),

@@ -15,6 +15,7 @@ const OWN_ASSERTIONS_ADVICE =
   'If the test has assertions that its runner does not count, set { ownAssertions: true }.';
 
 const currentTest = new AsyncLocalStorage<Substance>();
+const runningTests = new Set<Substance>();
 
 export function warn(message: string): void {
   process.stderr.write(`warning: ${message}\n`);
@@ -25,6 +26,8 @@ export function noteFault(fault: Fault): Fault {
   const test = currentTest.getStore();
   if (test === undefined) return fault;
   test.madeFault ??= fault.name;
+  // Concurrent tests may share one count of assertions, which the start of each test resets.
+  test.mayHaveAssertions ||= runningTests.size > 1;
   const inject: Fault['inject'] = (...args) => {
     test.hasUsedFault = true;
     return fault.inject(...args);
@@ -47,6 +50,8 @@ export function noteIdleFault(name: string): void {
 
 export class Substance {
   hasOwnAssertions = false;
+  /** Whether the runner may have missed assertions. An unused fault then only gives a warning. */
+  mayHaveAssertions = false;
   /** The calls of `toHold`, which the runner counts as assertions too. */
   matcherCalls = 0;
   /** What `expect(cluster)` has found, if it was called. */
@@ -63,20 +68,24 @@ export class Substance {
   /** Runs the body of a test. `count` returns the number of assertions that the runner has seen. */
   async observe(body: () => unknown, count: () => number): Promise<void> {
     const before = count();
+    runningTests.add(this);
     try {
       await currentTest.run(this, body);
     } finally {
+      runningTests.delete(this);
       this.hasOwnAssertions ||= count() - before > this.matcherCalls;
     }
   }
 
-  /** Throws if the test has made a fault and injected none, and warns of other gaps. */
+  /** Throws if a test without assertions made a fault and injected none. Warns of other gaps. */
   check(stage: Stage, hasClients: boolean): void {
     if (this.hasOwnAssertions) return;
     const { length: faultCount } = faultsOf(stage);
     if (faultCount === 0 && this.madeFault !== undefined && !this.hasUsedFault) {
       const problem = `the fault "${this.madeFault}" was never injected`;
-      throw new Error(`${problem}. Pass it to cluster.during().\n${OWN_ASSERTIONS_ADVICE}`);
+      const message = `${problem}. Pass it to cluster.during().\n${OWN_ASSERTIONS_ADVICE}`;
+      if (!this.mayHaveAssertions) throw new Error(message);
+      warn(message);
     }
     const gap = this.guessGap(stage, faultCount, hasClients);
     if (gap !== undefined) warn(`the test may prove nothing: ${gap}.\n${OWN_ASSERTIONS_ADVICE}`);

@@ -70,6 +70,9 @@ const schema: Schema<ClusterOptions> = {
   ownAssertions: 'a boolean',
 };
 
+/** No runner counts the calls of `node:assert` or Chai, but they show in the test's source. */
+const ASSERT_CALL = /\bassert\w*(?<!Holds)\s*[.(]|_assert_?\d*\./;
+
 type TestBody = (cluster: TestCluster) => unknown;
 /** A function to pass to `test`. If you call it yourself, forward the runner's test context. */
 type TestFunction = (...context: readonly unknown[]) => Promise<void>;
@@ -170,6 +173,8 @@ class TestRun {
     const state = new TestState(stage, this.startMs + (runner.timeoutMs ?? Infinity));
     state.substance.hasOwnAssertions =
       options.ownAssertions ?? options.memoryBytesMax !== undefined;
+    state.substance.mayHaveAssertions =
+      options.ownAssertions !== false && ASSERT_CALL.test(String(body));
     this.state = state;
     const checkClients = (isSkipped: boolean): Promise<void> =>
       state.step('the final check of the clients', () => checkAtEnd(state, isSkipped));
