@@ -135,7 +135,8 @@ describe('test runs stored by earlier versions', () => {
     expect(checked.verdict).toBe('ok');
     // This version's run has one workload, which is reported without a list of histories.
     if (version === 'f76bb513') expect(checked).toMatchObject({ operations: 1170 });
-    else if (['c5da816a', '7bf058ca'].includes(version)) expect(checked.histories).toHaveLength(3);
+    else if (['c5da816a', '7bf058ca', '704baa3e'].includes(version))
+      expect(checked.histories).toHaveLength(3);
     else {
       const workloads = ['register', 'kv', 'txn', 'compaction', 'coordination'];
       expect(checked.histories?.map((history) => `${history.name} ${history.verdict}`)).toEqual(

@@ -41,6 +41,12 @@ describe.each(['3.5.0', '3.7.5'])('every entry for etcd %s', (release) => {
   });
 });
 
+it('the known.yaml of 704baa3e keeps its entries', () => {
+  const known = parseKnownFailures(readFileSync(storedBy('704baa3e', 'known.yaml'), 'utf8'));
+  expect(known).toHaveLength(38);
+  expect(unmatchableNotes(known)).toEqual([]);
+});
+
 it.each(['etcd-io/etcd#1', 'etcd-io/etcd#22376', 'a-renamed-situation'])(
   'a name that no finding on etcd 3.5.0 has is detected: %s',
   (name) => expect(isReportable(name)).toBe(false),

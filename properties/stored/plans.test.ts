@@ -1,4 +1,5 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 import { readProgress } from '../../chaos/api/sweep/progressFile';
 import { parsePlan, readPlan } from '../../chaos/plans/format/planFile';
@@ -15,6 +16,14 @@ it('the accepted plan of 519b2a73 keeps its trigger and its harm', () => {
   const { shows } = parsePlan(readFileSync(storedBy('519b2a73', 'accepted-plan.json'), 'utf8'));
   expect(shows?.category).toBe('data');
   expect(shows?.trigger).toContain('snapshot before power');
+});
+
+it('the ten accepted plans of 704baa3e open, with their signatures', () => {
+  const folder = storedBy('704baa3e', 'known.plans');
+  const plans = readdirSync(folder).map((name) =>
+    parsePlan(readFileSync(join(folder, name), 'utf8')),
+  );
+  expect(plans.filter(({ shows }) => shows?.signature)).toHaveLength(10);
 });
 
 it('the progress of a crash sweep of b4f08cf8 opens', () => {

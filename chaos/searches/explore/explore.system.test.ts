@@ -58,10 +58,13 @@ it('the reference passes the shrunk plan of c5da816a', async () => {
   expect(counts.denied).toBeGreaterThan(0);
 });
 
-it('the reference passes the unfinished plan of 7bf058ca', async () => {
-  const { failure, doubt } = await run(readPlan(storedBy('7bf058ca', 'plan.json')), reference);
-  expect({ failure, doubt }).toEqual({});
-});
+it.each(['7bf058ca', '704baa3e'])(
+  'the reference passes the unfinished plan of %s',
+  async (version) => {
+    const { failure, doubt } = await run(readPlan(storedBy(version, 'plan.json')), reference);
+    expect({ failure, doubt }).toEqual({});
+  },
+);
 
 it.each(['c2548769', '79b3554e'])(
   'the reference passes the plan of %s, with every kind of step',
@@ -126,11 +129,14 @@ withProgram(describe, 'etcd', ['--version'])('etcd', () => {
 describe('faults of steps', () => {
   if (process.platform !== 'linux') return it.todo('skipped: the gate on file calls needs Linux');
 
-  it('of the plan that 7bf058ca stored leave the reference intact', async () => {
-    const plan = readPlan(storedBy('7bf058ca', 'plan-faults.json'));
-    const { failure, doubt } = await run(plan, reference);
-    expect({ failure, doubt }).toEqual({});
-  });
+  it.each(versionsWith('plan-faults.json'))(
+    'of the plan that %s stored leave the reference intact',
+    async (version) => {
+      const plan = readPlan(storedBy(version, 'plan-faults.json'));
+      const { failure, doubt } = await run(plan, reference);
+      expect({ failure, doubt }).toEqual({});
+    },
+  );
 
   it('leave the reference intact, and each takes effect', async () => {
     const plan = readPlan(storedBy('69e9a6f0', 'faults.json'));

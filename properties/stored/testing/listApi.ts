@@ -106,9 +106,13 @@ function listsOf(command: Command): Pick<ApiCommand, 'models' | 'scenarios'> {
 function listApi(): Api {
   const manifest = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as Manifest;
   // oxlint-disable-next-line typescript/no-require-imports -- what was built, as people get it
-  const { commands } = require(join(ROOT, 'dist/src/cli/commands/registry.js')) as {
-    readonly commands: readonly { readonly name: string; readonly load: () => Command }[];
+  const { buildProgram } = require(join(ROOT, 'dist/src/cli/program.js')) as {
+    readonly buildProgram: (words: readonly string[]) => Command;
   };
+  // The program adds flags to each command, but loads only the one that is named.
+  const commands = buildProgram([]).commands.map(
+    (stub, i) => buildProgram([stub.name()]).commands[i]!,
+  );
   const entries = Object.entries(manifest.exports).flatMap(([entry, target]) =>
     typeof target === 'string' ? [] : [{ entry, types: join(ROOT, target.types) }],
   );
@@ -120,7 +124,7 @@ function listApi(): Api {
     bin: Object.keys(manifest.bin),
     exports: Object.fromEntries(entries.map(({ entry }, i) => [entry, exported[i]!])),
     cli: {
-      commands: Object.fromEntries(commands.map(({ name, load }) => [name, commandOf(load())])),
+      commands: Object.fromEntries(commands.map((one) => [one.name(), commandOf(one)])),
     },
   };
 }
