@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 
-import { openBuild, Turns, type Build } from '../chaos/baseline/build';
+import { openBuild, Turns, type OpenedBuild } from '../chaos/baseline/openBuild';
 import { differencesOf } from '../chaos/baseline/differences';
 import { record, type Recording } from '../chaos/baseline/recording';
 import { planCounts, sequentialPlans } from '../chaos/baseline/sequentialPlans';
@@ -52,18 +52,18 @@ const { binary, mutants: allMutants } = buildMutatedEtcd(flags.etcd, scratch);
 const etcdAt = (path: string) => ({ kind: 'etcd', runtime: 'process', binary: path }) as const;
 
 /** A script sets the variable, because a target's own variables would all be masked as secrets. */
-function groundWith(build: Build, variable: string): Ground {
+function groundWith(build: OpenedBuild, variable: string): Ground {
   const script = join(scratch, `etcd-${++fileCount}`);
   writeFileSync(script, `#!/bin/sh\n${variable} exec '${binary}' "$@"\n`, { mode: 0o755 });
   return build.groundUntil(signal, etcdAt(script));
 }
 
-const groundOf = (build: Build, mutants: readonly number[]): Ground =>
+const groundOf = (build: OpenedBuild, mutants: readonly number[]): Ground =>
   groundWith(build, `MUTANT='${mutants.join(' ')}'`);
 
 /** Does some work on the unchanged build, and returns the mutants whose places it reaches. */
 async function reachedBy(
-  build: Build,
+  build: OpenedBuild,
   work: (ground: Ground) => Promise<unknown>,
 ): Promise<ReadonlySet<number>> {
   const file = join(scratch, `hits-${++fileCount}`);
@@ -71,7 +71,7 @@ async function reachedBy(
   return new Set(readFileSync(file, 'utf8').split('\n').map(Number));
 }
 
-async function caseTrials(build: Build, drawn: readonly Plan[]): Promise<readonly Trial[]> {
+async function caseTrials(build: OpenedBuild, drawn: readonly Plan[]): Promise<readonly Trial[]> {
   const known = new Set<Symptom>();
   const ignoring = (plan: Plan): Plan => ({
     ...plan,
@@ -105,7 +105,7 @@ async function caseTrials(build: Build, drawn: readonly Plan[]): Promise<readonl
 }
 
 /** As with `--baseline`, a difference must last through more runs, the last of them delayed. */
-async function comparisonTrial(build: Build, plan: Plan): Promise<Trial> {
+async function comparisonTrial(build: OpenedBuild, plan: Plan): Promise<Trial> {
   const baseline: Recording[] = [];
   const reached = await reachedBy(build, async (ground) =>
     baseline.push(await record(ground, plan)),

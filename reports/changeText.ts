@@ -83,14 +83,14 @@ function describeReach({ profile, lineCount, files }: Reach): readonly string[] 
 /** Returns the lists that are not empty, the most urgent first. */
 export function changeSections(report: Changes): readonly ChangeSection[] {
   const { baseline, reach, replays = [], properties = [] } = report;
-  const isAccepted = ({ signature }: Trial): boolean =>
-    properties.some(
-      ({ trial, known }) =>
-        trial?.signature === signature && trial.outcome === 'regression' && known,
-    );
-  const tried = (...outcomes: readonly Trial['outcome'][]): readonly ChangeItem[] =>
+  const listOf = ({ signature, outcome }: Trial): string => {
+    const own = properties.filter(({ trial }) => trial?.signature === signature);
+    const isAccepted = own.length > 0 && own.every(({ known }) => known);
+    return outcome === 'regression' && isAccepted ? 'accepted' : outcome;
+  };
+  const tried = (...lists: readonly string[]): readonly ChangeItem[] =>
     (baseline?.findings ?? [])
-      .filter((trial) => outcomes.includes(trial.outcome) && !isAccepted(trial))
+      .filter((trial) => lists.includes(listOf(trial)))
       .map((trial) => ({ text: `${trial.title} (${describeCounts(trial)})` }));
   const replayed = (wanted: string): readonly ChangeItem[] =>
     replays
@@ -105,8 +105,10 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
       });
   const responses = (baseline?.responses ?? []).map((change) => responseItem(change, report));
   const coverage = reach ? describeReach(reach).map((text) => ({ text })) : [];
+  const unrun = (baseline?.onlyOnBaseline ?? []).map((text) => ({ text }));
   const sections: readonly ChangeSection[] = [
     { kind: 'regressions', title: 'Regressions', items: tried('regression') },
+    { kind: 'changed', title: 'Accepted, but new since the baseline', items: tried('accepted') },
     { kind: 'changed', title: 'Fixed', items: [...tried('fixed'), ...replayed('fixed')] },
     {
       kind: 'changed',
@@ -114,6 +116,7 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
       items: [...tried('untried', 'undecided'), ...replayed('undecided')],
     },
     { kind: 'changed', title: 'Changed responses', items: responses },
+    { kind: 'changed', title: 'Could run only on the baseline', items: unrun },
     { kind: 'coverage', title: 'Coverage of the change', items: coverage },
     { kind: 'unchanged', title: 'In both builds', items: tried('both') },
     { kind: 'unchanged', title: 'Still there', items: replayed('present') },

@@ -240,6 +240,8 @@ export interface BaselineComparison {
   readonly sinceAccepted?: readonly string[] | undefined;
   readonly findings: readonly Trial[];
   readonly responses: readonly ResponseChange[];
+  /** The tests that the target could not run, although the baseline can. */
+  readonly onlyOnBaseline?: readonly string[] | undefined;
 }
 
 export interface RunReport {

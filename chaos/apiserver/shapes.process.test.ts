@@ -63,7 +63,7 @@ it(
       directory,
       makeCluster: () => Promise.resolve(store.target),
     } as const;
-    const run = await runTest(exploreTest({ cases: 20 }), options).finally(() =>
+    const run = await runTest(exploreTest, { ...options, work: { cases: 20 } }).finally(() =>
       rmSync(directory, { recursive: true }),
     );
     expect(run).toMatchObject({ result: [{ verdict: 'ok' }] });

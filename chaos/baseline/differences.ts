@@ -4,7 +4,7 @@
  */
 import { shortened } from '../../src/basics/words';
 import { withoutSecrets } from '../../src/runtime/secrets';
-import type { Pair } from './build';
+import type { Pair } from './openBuild';
 import type { Message, Observation, Recording } from './recording';
 
 /** The fields of one response that differ. */

@@ -10,13 +10,13 @@ import { planText, writePlan } from '../plans/format/planFile';
 import type { Ground } from '../plans/run/ground';
 import { shrinkPlan } from '../plans/shrink/shrinkPlan';
 import { beside } from '../quiet';
-import { allSettled, type Build, type Pair, type Side } from './build';
+import { allSettled, type OpenedBuild, type Pair, type Side } from './openBuild';
 import { differencesOf, type Difference } from './differences';
 import { record, type Recording } from './recording';
 import { planCounts } from './sequentialPlans';
 
 export interface ResponseOptions {
-  readonly builds: Pair<Build>;
+  readonly builds: Pair<OpenedBuild>;
   readonly plans: readonly Plan[];
   /** Where the shrunk plans are stored. Default: nowhere. */
   readonly directory?: string;

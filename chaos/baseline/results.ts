@@ -63,7 +63,7 @@ const outcomes: readonly Trial['outcome'][] = [
   'undecided',
 ];
 
-interface Compared extends Pick<BaselineComparison, 'target' | 'sinceAccepted'> {
+interface Compared extends Pick<BaselineComparison, 'target' | 'sinceAccepted' | 'onlyOnBaseline'> {
   readonly trials: readonly Trial[];
   readonly responses: ComparedResponses;
   readonly failsOnChange: boolean;
@@ -71,7 +71,7 @@ interface Compared extends Pick<BaselineComparison, 'target' | 'sinceAccepted'> 
 
 /** Adds a comparison to the report on the target. */
 export function withComparison(report: RunReport, compared: Compared): RunReport {
-  const { target, sinceAccepted, responses } = compared;
+  const { target, sinceAccepted, onlyOnBaseline, responses } = compared;
   const crashes = crashesIn(responses);
   const findings = distinct([...compared.trials, ...crashes.map(({ trial }) => trial)]);
   const changes = responses.changes.filter(({ crash }) => crash === undefined);
@@ -86,7 +86,7 @@ export function withComparison(report: RunReport, compared: Compared): RunReport
   return {
     ...report,
     properties,
-    baseline: { target, sinceAccepted, findings, responses: changes },
+    baseline: { target, sinceAccepted, findings, responses: changes, onlyOnBaseline },
   };
 }
 
@@ -127,6 +127,9 @@ function withTrials(
     return cause && !path.includes(cause) ? causeOf(cause, [...path, cause]) : undefined;
   };
   return results.map((result) => {
+    const own = trials.find(({ signature }) => signature === result.finding?.signature);
+    // The entry still accepts such a failure, but the report says that the baseline lacks it.
+    if (result.known && own?.outcome === 'regression') return { ...result, trial: own };
     const cause = causeOf(result, []);
     const trial = trials.find(({ signature }) => signature === cause?.signature);
     if (trial === undefined) return result;

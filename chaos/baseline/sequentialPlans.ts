@@ -20,7 +20,7 @@ import {
 import { objectList } from '../plans/draw/requests';
 import { featuresOfStep, leasesIn } from '../plans/format/traits';
 import { blockingRpcs } from '../plans/calls/rpcs';
-import type { Build, Pair } from './build';
+import type { OpenedBuild, Pair } from './openBuild';
 
 export const planCounts = { usual: 40, short: 10 };
 
@@ -44,7 +44,7 @@ const sequentialFeatures: readonly FeatureName[] = [
 
 /** Draws plans from the features that both builds have, on the smallest cluster of the target. */
 export function sequentialPlans(
-  { target, baseline }: Pair<Build>,
+  { target, baseline }: Pair<OpenedBuild>,
   seed: string,
   count: number,
 ): readonly Plan[] {

@@ -4,7 +4,8 @@ import { failed, overallVerdict, passed, type PropertyResult } from '../../repor
 import { op } from '../../src/history';
 import { crashFinding } from '../checks/crash';
 import { planText } from '../plans/format/planFile';
-import type { Build, Side } from './build';
+import { skippedTest } from '../run/test';
+import type { OpenedBuild, Side } from './openBuild';
 import { withComparison } from './results';
 import { Trials } from './trials';
 
@@ -44,9 +45,11 @@ async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = f
       scope: { features: new Map([[1, []]]), flags: [] },
       report: { name: 'etcd', version: '3.7.5', memberCount: 1 },
       groundUntil: () => ({ run }),
-    } as unknown as Build;
+    } as unknown as OpenedBuild;
   };
-  const results = { target: resultsOf('target'), baseline: resultsOf('baseline') };
+  const firstOf = (side: Side) =>
+    resultsOf(side).map((one) => ({ ...one, test: skippedTest('a') }));
+  const results = { target: firstOf('target'), baseline: firstOf('baseline') };
   const trials = await new Trials({
     builds: { target: buildOf('target'), baseline: buildOf('baseline') },
     onRegression: () => undefined,
@@ -76,6 +79,8 @@ describe.each([
     ['x', `${'.'.repeat(3)}x${'.'.repeat(30)}`, 'regression', 'fail'],
     [`x${'.'.repeat(200)}`, '.', 'untried', 'unknown'],
     ['x', '?', 'untried', 'unknown'],
+    ['x.', '........x'.padEnd(20, '.'), 'regression', 'fail'],
+    ['x.x.x.'.padEnd(30, '?'), '...x'.padEnd(20, '.'), 'untried', 'unknown'],
   ])(
     'with runs %s on the target and %s on the baseline is %s',
     async (target, baseline, ...expected) => {
@@ -101,7 +106,7 @@ it('a crash is the same on both builds if a patch has only moved its line', asyn
 
 it("a defect that is listed for the baseline's release is old only if it is rare", async () => {
   const listed = { ...lost, signature: 'watch-ids-used-again' };
-  expect(await trialsOf({ target: 'x.....', baseline: '.' }, listed)).toEqual(['both', 'ok']);
+  expect(await trialsOf({ target: 'x.........', baseline: '.' }, listed)).toEqual(['both', 'ok']);
   expect(await trialsOf({ target: 'x', baseline: '.' }, listed)).toEqual(['regression', 'fail']);
 });
 
@@ -126,10 +131,11 @@ it('a listed race is not excused if the baseline gave no verdict', async () => {
 });
 
 it.each([
-  ['has passed', 'x.', 'both', 'ok'],
-  ['has failed', 'xx', 'untried', 'unknown'],
+  ['have passed seven times', 'x.......', 'both', 'ok'],
+  ['have passed only once', 'x.', 'untried', 'unknown'],
+  ['have failed once', 'xx', 'untried', 'unknown'],
   ['had no verdict', 'x?', 'untried', 'unknown'],
-])('a listed defect whose only replay %s', async (_, runs, ...expected) => {
+])('a listed defect whose replays %s', async (_, runs, ...expected) => {
   const listed = { ...lost, signature: 'watch-ids-used-again', plan };
   const target = runs.padEnd(20, '?');
   expect(await trialsOf({ target, baseline: '.' }, listed)).toEqual(expected);

@@ -1,295 +1,325 @@
-/**
- * Tries the findings that no search has decided on the other build: by their plan, or else by their
- * check and seed. Both builds get the same runs, in turn, so that a busy machine favours neither.
- */
+/** Compares the builds on each failure that no search has decided: by its plan, or by its test. */
 import { once } from 'node:events';
 
 import type { Finding } from '../../models';
 import { bySeverity } from '../../models/findingKinds';
-import type { PropertyResult } from '../../reports';
-import type { Tally, Trial } from '../../reports/changes';
+import { failed, type PropertyResult } from '../../reports';
+import type { Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
-import { defectsListedFor } from '../../reports/diagnosis/listedDefects';
-import { candidateIssues, clusterSizeOf, upstreamOf } from '../../reports/diagnosis/upstream';
-import { groupBy } from '../../src/basics/lists';
+import { isRefuted, listedDefectOf, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import type { Machine } from '../machine';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
-import { without } from '../plans/format/shapes';
-import type { Ground } from '../plans/run/ground';
-import { chanceLimits, compareBuilds, isOldRace, noRuns, withRun } from '../plans/triage/rates';
-import { hasFailed, replayOnce, type Replayed } from '../plans/triage/replay';
-import { rowsOf } from '../validate/rows';
-import { pause, settleAll } from '../wait';
-import { allSettled, otherSide, Turns, type Build, type Pair, type Side } from './build';
-import { SURVEY } from './lostFeatures';
-
-type Results = readonly PropertyResult[];
+import type { Recurrence } from '../plans/triage/confirmation';
+import { noRuns } from '../plans/triage/rates';
+import { hasFailed, replayOnce, type Replayed, type Runner } from '../plans/triage/replay';
+import { canProveFix, type TimeLeft } from '../run/budget';
+import {
+  compareBuilds,
+  hasRecurred,
+  mayBeWorseOnOther,
+  outcomeOf,
+  type Compared,
+  type Precedent,
+  type Question,
+  type Role,
+  type Tallies,
+} from '../run/compare';
+import { situationsTest } from '../run/kinds/situations';
+import type { Repeatable } from '../run/test';
+import { allSettled, otherSide, Turns, type OpenedBuild, type Pair, type Side } from './openBuild';
+import type { Rerun } from './reruns';
 
 export interface TrialOptions {
-  readonly builds: Pair<Build>;
-  /** Runs the tests of these failed checks again, with the same seed. */
-  readonly rerun: (side: Side, failures: Results) => Promise<Results>;
+  readonly builds: Pair<OpenedBuild>;
+  readonly rerun: Rerun;
   readonly signal: AbortSignal;
-  /** Whether the signal ends the trials at a deadline. Default false. */
-  readonly hasDeadline?: boolean;
+  /** Default: this one. */
+  readonly machine?: Machine;
+  /** Default: there is no deadline. */
+  readonly timeLeft?: TimeLeft;
   readonly onRegression: (title: string) => void;
   readonly onProgress: (text: string) => void;
 }
 
 interface Suspect {
-  /** The build that showed the defect. */
-  readonly finder: Side;
+  /** The build whose own tests showed the failure. */
+  readonly origin: Side;
+  /** The build that may be worse. It becomes the target as soon as that shows the failure too. */
+  finder: Side;
+  readonly failure: Repeatable;
   readonly finding: Finding;
-  readonly failure: PropertyResult;
-  readonly tallies: Record<Side, Tally>;
-  outcome?: ReturnType<typeof compareBuilds>;
-  /** Why a run had no verdict, and how many had none. */
-  reason?: string;
-  doubts: number;
+  compared: Compared;
+  /** Why its last run without a verdict had none. */
+  doubt?: string;
+  /** The listed defect that it matches, if the baseline may have that. */
+  issue?: string | undefined;
   isReplaced?: boolean;
-  /** The issue that it matches, if the baseline's release is known to have that. */
-  readonly issue: string | undefined;
 }
 
-/** A failure that only the target has shown gets `patient` runs, or all the time that is left. */
-const planRuns = { usual: 24, patient: 100, failuresMin: 2, doubtsMax: 5 };
-const checkRuns = { usual: 12, patient: 30, failuresMin: 1, doubtsMax: 4 };
-/** While there is time, a failure gets this many runs before it counts as rare. */
+/** The most runs on each build. A deadline lifts the limit of a trial that the verdict needs. */
+const runLimits = { plan: 100, test: 60, optional: 12 };
+/** A plan that has passed this often is too rare to take the time of tests that are running. */
 const RARE_RUNS_MIN = 5;
-/** The baseline has had the first rerun of a failed check. */
-const sides = ['target', 'baseline'] as const;
-
-type RunLimits = typeof checkRuns;
-
-/** How many reruns of these short tests each build gets at once. All others run one at a time. */
-const rerunsAtOnce: Readonly<Record<string, number>> = {
-  api: 5,
-  slowRows: 5,
-  situations: 1,
-  [SURVEY]: 1,
-};
+const untried: Compared = { outcome: undefined, own: noRuns, other: noRuns };
 
 export class Trials {
   private readonly suspects = new Map<string, Suspect>();
-  /** The suspects whose checks are being run again, by the lane in which that happens. */
-  private readonly lanes = new Map<string | undefined, Suspect[]>();
   private readonly work: Promise<void>[] = [];
-  private readonly turns = new Turns();
   private readonly testsEnd = new AbortController();
-  private readonly grounds: Pair<Ground>;
+  private readonly turns: Turns;
+  private readonly grounds: Pair<Runner>;
+  private results: Pair<readonly PropertyResult[]> = { target: [], baseline: [] };
 
   constructor(private readonly options: TrialOptions) {
-    const { builds, signal } = options;
+    const { builds, signal, machine } = options;
+    this.turns = new Turns(machine);
     this.grounds = {
       target: builds.target.groundUntil(signal),
       baseline: builds.baseline.groundUntil(signal),
     };
   }
 
+  /** The regressions that the target's own tests have missed, so that its report lacks them. */
+  get missedByTarget(): readonly PropertyResult[] {
+    return [...this.suspects.values()]
+      .filter(
+        (one) => one.origin !== one.finder && one.compared.outcome === 'only' && !one.isReplaced,
+      )
+      .map(({ failure: { id, promise = id, title, counterexample }, finding }, i) => {
+        const steps = { title: finding.title, lines: counterexample?.lines ?? [] };
+        return { ...failed({ id: `baseline/found-${i + 1}`, title }, {}, finding, steps), promise };
+      });
+  }
+
   /** Begins the trials that these results still need, the most severe first. */
-  begin(finder: Side, results: Results): readonly Suspect[] {
-    const keyOf = ({ finding }: PropertyResult): string =>
-      [finder, finding!.signature, finding!.builds?.outcome].join();
-    const failures = results.filter(needsTrial).sort((a, b) => bySeverity(a.finding!, b.finding!));
-    return [...groupBy(failures, keyOf)].map(([key, same]) => {
-      const failure = same.find(({ finding }) => finding!.plan) ?? same[0]!;
+  begin(finder: Side, results: readonly Repeatable[]): readonly Suspect[] {
+    // A search gives each further plan with one symptom a signature of its own.
+    const repeatsSymptom = ({ marks, builds }: Finding): boolean =>
+      builds?.outcome !== 'only' &&
+      this.results.target.some(({ finding }) => marks && finding?.marks?.[0] === marks[0]);
+    const mayBeFixed = (one: PropertyResult): boolean =>
+      needsTrial(one) && !has(this.results.target, one.finding!) && !repeatsSymptom(one.finding!);
+    const failures = results
+      .filter(finder === 'target' ? isOwnFailure : mayBeFixed)
+      .sort((a, b) => bySeverity(a.finding!, b.finding!));
+    return failures.map((failure) => {
+      const { signature, builds } = failure.finding!;
+      // One signature may be old in one test and new in another, so each test has its own trial.
+      const key = [
+        finder,
+        placeOf(failure),
+        checkIdOf(failure),
+        signature,
+        builds?.outcome,
+        failure.known,
+      ].join();
       if (!this.suspects.has(key)) this.suspects.set(key, this.open(finder, failure));
       return this.suspects.get(key)!;
     });
   }
 
-  /** Returns a trial for each of the target's failures, and for the baseline's own. */
-  async decide(results: Pair<Results>): Promise<readonly Trial[]> {
+  /** Returns a trial for each failure of either build. An accepted one counts only if it is new. */
+  async decide(results: Pair<readonly Repeatable[]>): Promise<readonly Trial[]> {
     this.testsEnd.abort();
-    const has = (side: Side, finding: Finding): boolean =>
-      results[side].some((one) => isSame(one, finding));
-    const old = results.baseline.filter(({ finding }) => finding && !has('target', finding));
-    const suspects = [...this.begin('target', results.target), ...this.begin('baseline', old)];
-    // A later finding of the search may have replaced one whose trial had begun.
-    for (const one of this.suspects.values()) if (!suspects.includes(one)) one.isReplaced = true;
+    this.results = results;
+    const all = [
+      ...this.begin('target', results.target),
+      ...this.begin('baseline', results.baseline),
+    ];
+    // A later finding of a search may have replaced one whose trial had begun.
+    for (const one of this.suspects.values()) one.isReplaced = !all.includes(one);
     await allSettled(this.work, this.options.signal);
-    return suspects.map((one) =>
-      trialOf(one, one.finder === 'target' && has('baseline', one.finding)),
-    );
+    return all
+      .filter(({ failure, compared }) => !failure.known || compared.outcome === 'only')
+      .map((suspect) => this.trialOf(suspect));
   }
 
   settled(): Promise<unknown> {
     return Promise.allSettled(this.work);
   }
 
-  private open(finder: Side, failure: PropertyResult): Suspect {
+  private open(finder: Side, failure: Repeatable): Suspect {
     const finding = failure.finding!;
-    const { outcome, own = noRuns, other = noRuns } = finding.builds ?? {};
-    const tallies = { target: other, baseline: other, [finder]: own };
-    const issue = finder === 'target' ? listedIn(this.options.builds.baseline, failure) : undefined;
-    const suspect = { finder, failure, finding, tallies, outcome, issue, doubts: 0 };
-    if (outcome !== undefined) return suspect;
-    const trying = this.tryPlan(suspect).then((isDone) =>
-      isDone ? undefined : this.tryCheck(suspect),
-    );
-    this.work.push(trying);
+    const { builds, plan, planFile } = finding;
+    const compared = builds ?? untried;
+    const suspect = { origin: finder, finder, failure, finding, compared };
+    // An accepted failure is not worth repeating a whole search, or asking the baseline twice.
+    const isSpared = (planFile && !plan) || has(this.results.baseline, finding);
+    if (failure.known && isSpared) return suspect;
+    const comparing = this.compare(suspect);
+    this.work.push(comparing);
     // `decide` reports the error.
-    trying.catch(() => undefined);
+    comparing.catch(() => undefined);
     return suspect;
   }
 
-  /** Weighs the runs so far, and returns whether the finding needs more. */
-  private isOpen(suspect: Suspect, limits: RunLimits): boolean {
-    const { hasDeadline, signal, onRegression, onProgress } = this.options;
-    const { finder, finding, tallies, doubts } = suspect;
-    if (suspect.outcome !== undefined || suspect.isReplaced) return false;
-    const [own, other] = [tallies[finder], tallies[otherSide(finder)]];
-    const chanceMax = chanceLimits[finder === 'target' ? 'regression' : 'fixed'];
-    suspect.outcome = compareBuilds(own, other, chanceMax, limits.failuresMin);
-    if (suspect.outcome === 'only' && finder === 'target') onRegression(finding.title);
-    if (suspect.issue && own.runs >= RARE_RUNS_MIN && isOldRace(own, other)) return false;
-    onProgress(`run ${other.runs + 1} on both builds: ${finding.title}`);
-    const patientMax = hasDeadline ? Infinity : limits.patient;
-    const runsMax = finder === 'target' && other.failures === 0 ? patientMax : limits.usual;
-    const hasRunsLeft = doubts < limits.doubtsMax && other.runs < runsMax && !signal.aborted;
-    return suspect.outcome === undefined && hasRunsLeft;
+  private async compare(suspect: Suspect): Promise<void> {
+    const { finder, finding, failure } = suspect;
+    const change = finder === 'target' ? 'regression' : 'fixed';
+    const precedent = (): Precedent => this.precedentOf(suspect);
+    if (suspect.compared.outcome === undefined) {
+      if (finder === 'target') suspect.issue = await this.issueOf(suspect);
+      for (const question of this.questionsFor(suspect)) {
+        suspect.compared = await compareBuilds({ ...question, change, precedent });
+        if (suspect.compared.outcome || hasRecurred(suspect.compared)) break;
+      }
+      if (suspect.compared.outcome === 'only' && finder === 'target' && !failure.known)
+        this.options.onRegression(finding.title);
+    }
+    if (finder === 'baseline' && mayBeWorseOnOther(suspect.compared))
+      await this.compare(Object.assign(suspect, { finder: 'target', compared: untried }));
   }
 
-  /** Tries a finding by its plan, and returns whether that was possible. */
-  private async tryPlan(suspect: Suspect): Promise<boolean> {
-    const { builds, signal } = this.options;
-    const { finder, finding, tallies } = suspect;
-    const other = otherSide(finder);
+  /** Returns the ways to repeat a failure. The next is taken if it never recurs in one. */
+  private questionsFor(suspect: Suspect): readonly Question[] {
+    const { builds, rerun, signal, timeLeft } = this.options;
+    const { finder, failure, finding } = suspect;
+    const sideOf = (role: Role): Side => (role === 'own' ? finder : otherSide(finder));
+    const noted = (role: Role, recurrence: Recurrence, doubt?: string): Recurrence => {
+      if (recurrence === undefined && !signal.aborted)
+        suspect.doubt = `on the ${sideOf(role)}, ${doubt}`;
+      return recurrence;
+    };
+    const isWorthTrying =
+      finder === 'target' || canProveFix(timeLeft?.(), failure.test.rerunsAtOnce);
+    const byTest: Question = {
+      again: async (role, number) => {
+        const results = await rerun(sideOf(role), failure.test, number);
+        return noted(role, recurrenceIn(results, suspect, role), 'its check gave no verdict');
+      },
+      goesOn: (tallies) => isWorthTrying && this.goesOn(suspect, tallies, runLimits.test),
+    };
     const { plan, shows } = finding.plan === undefined ? {} : parsePlan(finding.plan);
-    if (plan === undefined || shows === undefined) return false;
+    if (plan === undefined || shows === undefined) return [byTest];
     const replay = async (side: Side): Promise<Replayed> => {
       signal.throwIfAborted();
       const fitted = fittedOrReason(plan, withRejectedFeatures(builds[side].scope));
       if (typeof fitted === 'string') return { doubt: fitted };
       return replayOnce(this.grounds[side], fitted, shows);
     };
-    const run = async (side: Side): Promise<void> => {
-      const result = await this.turns.take(() => replay(side));
-      addRun(suspect, side, hasFailed(result), result.doubt);
+    // The checks of a plan may not see a defect that another runner has found.
+    const isOfOtherRunner = !finding.planFile && (!shows.symptom || shows.situation);
+    const byPlan: Question = {
+      again: (role) =>
+        this.turns
+          .take(() => replay(sideOf(role)))
+          .then(
+            (result) => noted(role, hasFailed(result), result.doubt),
+            (error: Error) => (signal.aborted ? undefined : Promise.reject(error)),
+          ),
+      goesOn: async (tallies) => {
+        const passCount = hasRecurred(tallies) ? 0 : tallies.own.runs;
+        if (isOfOtherRunner && passCount > 0) return false;
+        const testing = AbortSignal.any([this.testsEnd.signal, signal]);
+        if (passCount >= RARE_RUNS_MIN && !testing.aborted) await once(testing, 'abort');
+        return this.goesOn(suspect, tallies, runLimits.plan);
+      },
     };
-    for (let count = 0; count < planRuns.failuresMin; count++) await run(other);
-    const isOfOtherRunner = shows.symptom === undefined || shows.situation !== undefined;
-    while (this.isOpen(suspect, planRuns)) {
-      // A plan that does not fail again must not take the time of the tests that are still running.
-      const testing = AbortSignal.any([this.testsEnd.signal, signal]);
-      const neverFails = tallies[finder].failures === 0 && tallies[finder].runs >= RARE_RUNS_MIN;
-      if (neverFails && !testing.aborted) await once(testing, 'abort');
-      await allSettled([run(other), run(finder)], signal);
-      // Another runner has found this defect, and the checks of a plan may not see it.
-      if (isOfOtherRunner && tallies.target.failures + tallies.baseline.failures === 0)
-        return false;
-    }
-    return true;
+    return isOfOtherRunner ? [byPlan, byTest] : [byPlan];
   }
 
-  /** Runs the checks of all open findings of a lane together, round after round. */
-  private async tryCheck(suspect: Suspect): Promise<void> {
-    const { finder, failure } = suspect;
-    const tallies = { target: noRuns, baseline: noRuns, [finder]: withRun(noRuns, true) };
-    Object.assign(suspect, { tallies, doubts: 0, reason: undefined });
-    const name = laneOf(failure);
-    const lane = this.lanes.get(name) ?? [];
-    this.lanes.set(name, lane);
-    if (lane.push(suspect) > 1) return;
-    // The other findings of the same results join the first round.
-    await pause(1);
-    for (;;) {
-      const open = lane.filter((one) => this.isOpen(one, checkRuns));
-      if (open.length === 0) break;
-      // Most findings are in both builds, which one run on the other shows.
-      const unasked = open.filter((one) => one.tallies[otherSide(finder)].runs === 0);
-      if (unasked.length > 0) await this.rerun(otherSide(finder), unasked);
-      else if (name === undefined) for (const side of sides) await this.rerun(side, open);
-      else {
-        const pairs = Array.from({ length: rerunsAtOnce[name]! }, () => sides);
-        await settleAll(pairs.flat().map((side) => this.rerun(side, open)));
-      }
-    }
-    this.lanes.delete(name);
+  private goesOn(suspect: Suspect, { own, other }: Tallies, runsMax: number): boolean {
+    const { timeLeft, signal, onProgress } = this.options;
+    const { finder, failure, finding, isReplaced } = suspect;
+    onProgress(`run ${own.runs + 1} on both builds: ${finding.title}`);
+    if (signal.aborted || isReplaced || this.hasTwin(suspect, 'only')) return false;
+    if (finder === 'baseline' && other.failures > 0) return false;
+    if (finder === 'baseline' || failure.known) return own.runs < runLimits.optional;
+    return timeLeft?.() !== undefined || own.runs < runsMax;
   }
 
-  private async rerun(side: Side, suspects: readonly Suspect[]): Promise<void> {
-    const { rerun, signal } = this.options;
-    const failures = suspects.map(({ failure }) => failure);
-    const found = signal.aborted ? [] : await rerun(side, failures);
-    for (const one of signal.aborted ? [] : suspects)
-      addRun(one, side, verdictIn(found, one, side), 'its check gave no verdict');
+  /** Whether a failure with the same signature has this outcome. */
+  private hasTwin({ finder, finding }: Suspect, outcome: Compared['outcome']): boolean {
+    return [...this.suspects.values()].some(
+      (one) =>
+        one.finder === finder &&
+        !one.isReplaced &&
+        one.finding.signature === finding.signature &&
+        one.compared.outcome === outcome,
+    );
+  }
+
+  private precedentOf(suspect: Suspect): Precedent {
+    if (suspect.finder === 'baseline') return undefined;
+    if (suspect.issue !== undefined) return 'listed';
+    return suspect.origin === 'baseline' ||
+      this.hasTwin(suspect, 'both') ||
+      has(this.results.baseline, suspect.finding)
+      ? 'shown'
+      : undefined;
+  }
+
+  /** Returns the defect that we list for the baseline's release, unless its saved plans pass. */
+  private async issueOf({ failure, finding }: Suspect): Promise<string | undefined> {
+    const { builds, rerun } = this.options;
+    const id = listedDefectOf(checkIdOf(failure), finding, builds.baseline.report);
+    const names = id === undefined ? [] : savedPlansOf(id);
+    if (names.length === 0) return id;
+    // The trial of such a plan's own failure runs it anyway.
+    if (names.includes(checkIdOf(failure))) return undefined;
+    const results = await rerun('baseline', situationsTest(names), 0);
+    return isRefuted(id!, { properties: results }) ? undefined : id;
+  }
+
+  private trialOf(suspect: Suspect): Trial {
+    const { finder, finding, compared, doubt, issue } = suspect;
+    // The baseline's own search may have shown the failure after its trial had ended.
+    const outcome = compared.outcome ?? outcomeOf(compared, this.precedentOf(suspect));
+    const trial = trialOf(finding, finder, { ...compared, outcome }, doubt);
+    const isOnlyListed = issue && outcome === 'both' && compared.other.failures === 0;
+    return isOnlyListed
+      ? { ...trial, reason: `the baseline's release has the race ${issue}` }
+      : trial;
   }
 }
 
-/** A row that waits for seconds must not delay the verdict on the others. */
-function laneOf(failure: PropertyResult): string | undefined {
-  const rows = [...rowsOf('etcd'), ...rowsOf('kubernetes')];
-  if (rows.some(({ title, isSlow }) => isSlow && title === failure.finding!.row)) return 'slowRows';
-  return Object.keys(rerunsAtOnce).find((place) => place === placeOf(failure));
+export function trialOf(
+  { signature, title }: Pick<Finding, 'signature' | 'title'>,
+  finder: Side,
+  { outcome, own, other }: Compared,
+  doubt?: string,
+): Trial {
+  const trial = { signature, title, target: other, baseline: other, [finder]: own };
+  if (outcome === 'both') return { ...trial, outcome };
+  if (outcome === 'only')
+    return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
+  const reason = doubt ?? 'its runs were too few to tell whether the builds differ';
+  // A failure of the target may be a regression, so the run has no verdict.
+  return { ...trial, reason, outcome: finder === 'target' ? 'untried' : 'undecided' };
 }
 
-/** Whether a failure needs a trial of its own. A crash does, even if another failure led to it. */
-export function needsTrial({ verdict, known, symptomOf, finding }: PropertyResult): boolean {
-  return verdict === 'fail' && !known && (symptomOf === undefined || finding?.crash !== undefined);
+/** A crash is a failure of its own, even if another failure led to it. */
+function isOwnFailure({ verdict, symptomOf, finding }: PropertyResult): boolean {
+  return verdict === 'fail' && (symptomOf === undefined || finding?.crash !== undefined);
+}
+
+/** Whether only a trial can keep a result from failing the run. */
+export function needsTrial(result: PropertyResult): boolean {
+  return isOwnFailure(result) && !result.known;
 }
 
 /** The triage has given a failure the names of the defect that it repeats. */
-function isSame({ finding }: PropertyResult, { signature }: Finding): boolean {
-  return finding?.signature === signature || finding?.aliases?.includes(signature) === true;
+function has(results: readonly PropertyResult[], { signature }: Finding): boolean {
+  return results.some(
+    ({ finding }) => finding?.signature === signature || finding?.aliases?.includes(signature),
+  );
 }
 
-/** Returns the name under which we list a failure's defect for the release of a build. */
-function listedIn({ report }: Build, failure: PropertyResult): string | undefined {
-  const finding = failure.finding!;
-  // The report of a build has the size of its survey, which says nothing about this failure.
-  const release = without(report, 'memberCount');
-  const candidates = candidateIssues(checkIdOf(failure), finding);
-  const upstream = upstreamOf(candidates, release, clusterSizeOf(finding));
-  if (upstream !== undefined && upstream.condition === undefined) return upstream.id;
-  return defectsListedFor(report).find((one) => one.isShownBy(finding) || one.isCauseOf?.(finding))
-    ?.id;
-}
-
-function addRun(
-  suspect: Suspect,
-  side: Side,
-  hasDefect: boolean | undefined,
-  doubt?: string,
-): void {
-  suspect.tallies[side] = withRun(suspect.tallies[side], hasDefect);
-  if (hasDefect !== undefined) return;
-  suspect.doubts += 1;
-  suspect.reason = `on the ${side}, ${doubt}`;
-}
-
-/** Returns whether these results have the defect; undefined if its check has no verdict there. */
-function verdictIn(
-  results: Results,
+function recurrenceIn(
+  results: readonly PropertyResult[],
   { finder, failure, finding }: Suspect,
-  side: Side,
-): boolean | undefined {
-  if (results.some((result) => isSame(result, finding))) return true;
+  role: Role,
+): Recurrence {
+  if (has(results, finding)) return true;
   const place = placeOf(failure);
   const own = results.filter(
-    (one) => checkIdOf(one) === checkIdOf(failure) && (placeOf(one) ?? place) === place,
+    (one) => checkIdOf(one) === checkIdOf(failure) && placeOf(one) === place,
   );
   // A script stops at its first failure, so another one does not show that the defect is fixed.
-  const mayFailOtherwise = side === finder || finder === 'target' || place === 'requests';
+  const mayFailOtherwise = role === 'own' || finder === 'target' || place === 'requests';
   const hasVerdict = own.some(
     ({ verdict }) => verdict === 'ok' || (verdict === 'fail' && mayFailOtherwise),
   );
   return hasVerdict ? false : undefined;
-}
-
-/** A race may not recur, but it `isInBoth` builds if the other one's own search has shown it. */
-function trialOf(suspect: Suspect, isInBoth: boolean): Trial {
-  const { finder, finding, tallies, outcome, reason, issue } = suspect;
-  const trial = { signature: finding.signature, title: finding.title, ...tallies };
-  if (outcome === 'only')
-    return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
-  if (isInBoth || tallies[otherSide(finder)].failures > 0) return { ...trial, outcome: 'both' };
-  // A slow plan may have had time for only one replay, whose pass shows that it is a race.
-  if (issue && isOldRace(tallies.target, tallies.baseline))
-    return { ...trial, outcome: 'both', reason: `the baseline's release has the race ${issue}` };
-  const isRace = tallies.baseline.runs > 0 && tallies.target.failures < tallies.target.runs;
-  const why =
-    reason ?? (isRace ? 'it fails too seldom to tell the builds apart' : 'the run ended first');
-  // A failure that only the target has shown may be a regression, so the run has no verdict.
-  return { ...trial, reason: why, outcome: finder === 'target' ? 'untried' : 'undecided' };
 }

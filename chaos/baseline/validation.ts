@@ -1,19 +1,20 @@
 /** `validate --baseline`: compares the compatibility tables and the responses of two builds. */
 import { join } from 'node:path';
 
-import type { ApiTable, ApiTableRow } from '../../reports';
+import type { ApiTable } from '../../reports';
 import type { Trial } from '../../reports/changes';
 import type { BaselineComparison } from '../../reports/runReport';
-import { chanceLimits, compareBuilds, noRuns, withRun } from '../plans/triage/rates';
 import type { ProfileName } from '../profile';
+import { compareBuilds, mayBeWorseOnOther } from '../run/compare';
 import { rowsOf } from '../validate/rows';
 import { validate } from '../validate/validate';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
-import { openBaseline } from './baseline';
-import { openBuild, otherSide, type Pair, type Side } from './build';
+import { settleAll } from '../wait';
+import { blameBaseline, openBuild, otherSide, Turns, type Pair, type Side } from './openBuild';
 import { compareResponses } from './responses';
 import { crashesIn } from './results';
 import { planCounts, sequentialPlans } from './sequentialPlans';
+import { trialOf } from './trials';
 
 export interface ValidationOptions {
   readonly targets: Pair<TargetChoice>;
@@ -41,7 +42,8 @@ const ranks = {
   noResponse: 3,
   notTested: undefined,
 };
-const RUNS_MAX = 12;
+/** The most runs on each build, by the build on which a row was worse. */
+const runLimits = { target: 60, baseline: 12 };
 
 function rankIn({ findings }: ApiTable, what: string): number | undefined {
   return ranks[findings.find((row) => row.what === what)?.result ?? 'notTested'];
@@ -52,7 +54,7 @@ export async function validateWithBaseline(options: ValidationOptions): Promise<
   const place = (name: string) => ({ profile, signal, directory: join(directory, name) });
   const builds = {
     target: await openBuild(targets.target, place('target')),
-    baseline: await openBaseline(targets.baseline, place('baseline')),
+    baseline: await openBuild(targets.baseline, place('baseline')).catch(blameBaseline(signal)),
   };
   let runCount = 0;
   const tableOf = async (side: Side, only?: readonly string[]): Promise<ApiTable> =>
@@ -64,25 +66,14 @@ export async function validateWithBaseline(options: ValidationOptions): Promise<
       onProgress: (done, total, call) => onProgress(`${side}: ${done} of ${total}: ${call}`),
     });
   const first = { target: await tableOf('target'), baseline: await tableOf('baseline') };
-  const runs = { target: [first.target], baseline: [first.baseline] };
-  const trialsNow = () => first.target.findings.flatMap((row) => trialOf(row, runs) ?? []);
-  for (let round = 1; round < RUNS_MAX && !signal.aborted; round++) {
-    const open = trialsNow().flatMap(({ outcome, signature }) =>
-      outcome === 'untried' ? signature : [],
-    );
-    if (open.length === 0) break;
-    const needsAll = rowsOf(profile).some(
-      ({ what, isSummary }) => isSummary && open.includes(what),
-    );
-    for (const side of ['baseline', 'target'] as const)
-      runs[side].push(await tableOf(side, needsAll ? undefined : open));
-  }
+  const trials = await rowTrials(first, tableOf, signal);
   const plans = sequentialPlans(builds, 'validate', options.planCount ?? planCounts.usual);
   const compared = await compareResponses({ builds, plans, signal, onProgress });
-  const findings = [...trialsNow(), ...crashesIn(compared).map(({ trial }) => trial)];
+  const findings = [...trials, ...crashesIn(compared).map(({ trial }) => trial)];
   const responses = compared.changes.filter(({ crash }) => crash === undefined);
   const untried = findings.find(({ outcome }) => outcome === 'untried');
-  const doubt = untried?.reason ?? doubtAbout(first) ?? compared.doubt;
+  const doubt =
+    (untried && `"${untried.title}": ${untried.reason}`) ?? doubtAbout(first) ?? compared.doubt;
   return {
     ...first.target,
     findings: first.target.findings.map((row, i) => ({
@@ -101,29 +92,48 @@ function doubtAbout({ target, baseline }: Pair<ApiTable>): string | undefined {
   return incident?.observed ?? target.stopReason ?? baseline.stopReason;
 }
 
-/** Compares a row that is wrong on either build, or that is worse on one than on the other. */
-function trialOf({ what, title }: ApiTableRow, runs: Pair<readonly ApiTable[]>): Trial | undefined {
-  const now = rankIn(runs.target[0]!, what);
-  const old = rankIn(runs.baseline[0]!, what);
-  if (now === undefined || ((old ?? now) === now && now !== ranks.wrong)) return undefined;
-  const worst = Math.max(now, old ?? 0);
-  const tallyOf = (side: Side) =>
-    runs[side]
-      .map((table) => rankIn(table, what))
-      .reduce(
-        (tally, rank) => withRun(tally, rank === undefined ? undefined : rank >= worst),
-        noRuns,
+/** Compares each row that is wrong on either build, or that is worse on one than on the other. */
+async function rowTrials(
+  first: Pair<ApiTable>,
+  tableOf: (side: Side, only?: readonly string[]) => Promise<ApiTable>,
+  signal: AbortSignal,
+): Promise<readonly Trial[]> {
+  const suspects = rowsOf(first.target.profile).flatMap((row) => {
+    const [now, old] = [rankIn(first.target, row.what), rankIn(first.baseline, row.what)];
+    if (now === undefined || ((old ?? now) === now && now !== ranks.wrong)) return [];
+    const worst = Math.max(now, old ?? 0);
+    return { ...row, worst, finder: now === worst ? 'target' : 'baseline' } as const;
+  });
+  const open = new Set(suspects);
+  const tables: Pair<Promise<ApiTable>[]> = { target: [], baseline: [] };
+  const turns = new Turns(undefined, 1);
+  // The open rows share each further table.
+  const tableAt = (side: Side, number: number): Promise<ApiTable> =>
+    (tables[side][number] ??= turns.take(() => {
+      if (signal.aborted) return Promise.resolve({ ...first[side], findings: [] });
+      const rows = [...open];
+      return tableOf(
+        side,
+        rows.some((one) => one.isSummary) ? undefined : rows.map(({ what }) => what),
       );
-  const tallies = { target: tallyOf('target'), baseline: tallyOf('baseline') };
-  const finder = now === worst ? 'target' : 'baseline';
-  const change = finder === 'target' ? 'regression' : 'fixed';
-  const other = tallies[otherSide(finder)];
-  const lastResort = other.failures > 0 ? 'both' : finder === 'baseline' ? 'undecided' : undefined;
-  const outcome =
-    compareBuilds(tallies[finder], other, chanceLimits[change]) ??
-    (other.runs >= RUNS_MAX ? lastResort : undefined);
-  const trial = { signature: what, title, ...tallies };
-  if (outcome === undefined)
-    return { ...trial, outcome: 'untried', reason: `"${title}" has too few runs on both builds` };
-  return { ...trial, outcome: outcome === 'only' ? change : outcome };
+    }));
+  const compare = async (suspect: (typeof suspects)[number], finder: Side): Promise<Trial> => {
+    const { what, title, worst } = suspect;
+    const compared = await compareBuilds({
+      again: async (role, number) => {
+        const rank = rankIn(
+          await tableAt(role === 'own' ? finder : otherSide(finder), number),
+          what,
+        );
+        return rank === undefined ? undefined : rank >= worst;
+      },
+      goesOn: ({ own }) => own.runs < runLimits[finder] && !signal.aborted,
+      precedent: () => (rankIn(first[otherSide(finder)], what) === worst ? 'shown' : undefined),
+      change: finder === 'target' ? 'regression' : 'fixed',
+    });
+    if (finder === 'baseline' && mayBeWorseOnOther(compared)) return compare(suspect, 'target');
+    open.delete(suspect);
+    return trialOf({ signature: what, title }, finder, compared);
+  };
+  return settleAll(suspects.map((one) => compare(one, one.finder)));
 }

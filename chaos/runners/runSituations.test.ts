@@ -6,21 +6,16 @@ import { join } from 'node:path';
 
 import { findingKinds, findingOf } from '../../models';
 import { diagnose, type PropertyResult } from '../../reports';
-import {
-  violation,
-  pass,
-  suspiciousVerdict,
-  unconfirmedVerdict,
-  noVerdict,
-  Unsupported,
-  type TestVerdict,
-} from '../stage';
+import { noVerdict, pass, suspiciousVerdict, unconfirmedVerdict, violation } from '../stage';
+import { Unsupported } from '../stage/errors';
+import type { TestVerdict } from '../stage/verdict';
 import { hangInScript } from '../stage/hangs';
 import { stubCluster, stubStatus } from '../stage/testing';
 import type { Cluster, UnexpectedExit } from '../target';
 import { pause } from '../wait';
 import { Scheduler } from '../schedule/scheduler';
-import { runSituations, SituationJobs, type SituationsOptions } from './runSituations';
+import { runSituations } from '../run/testing/parts';
+import { SituationJobs, type SituationsOptions } from './runSituations';
 import type { Situation } from './situation';
 
 // No server listens behind the stubs, which must not count as a hang.

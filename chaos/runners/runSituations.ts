@@ -12,7 +12,7 @@ import { counted, listed } from '../../src/basics/words';
 import { beside } from '../quiet';
 import { Random } from '../random';
 import type { Budget, Job, Slot } from '../schedule/job';
-import { Scheduler } from '../schedule/scheduler';
+import type { Scheduler } from '../schedule/scheduler';
 import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
 import { unsupportedReason, type Cluster } from '../target';
 import { checkOf, needsMinutes, type Situation } from './situation';
@@ -26,6 +26,7 @@ import {
 } from './situationResults';
 import { HANG_SIGNATURE, runSituation, type SituationRun } from './situationRun';
 import { Timeouts } from './timeouts';
+import { FOLLOW_UP_RUNS } from '../run/budget';
 
 export interface SituationsOptions extends Omit<RunTestOptions, 'seconds' | 'onProgress'> {
   readonly situations: readonly Situation[];
@@ -53,22 +54,12 @@ export interface SituationsOutcome {
 const SPARE_RUNS_MAX = 5;
 /** A test that is inconclusive, as on a busy machine, runs up to this many times. */
 const INCONCLUSIVE_TRIES = 3;
-/** In a comparison, a test starts only if this many more runs could decide about its failure. */
-const FOLLOW_UP_RUNS = 3;
 /** No more tests start after this many could not start their cluster, or met a hung member. */
 const BROKEN_TESTS_MAX = 3;
 /** The first slice of a breadth-first run has this many tests. */
 const FIRST_SLICE_TESTS = 6;
 /** More names than this would bury the findings. The report lists them all. */
 const NAMES_MAX = 6;
-
-/** Runs only situations, with a scheduler of their own. */
-export async function runSituations(options: SituationsOptions): Promise<readonly CheckResult[]> {
-  const scheduler = new Scheduler({ signal: options.signal });
-  const jobs = new SituationJobs(scheduler, options);
-  await scheduler.run();
-  return (await jobs.outcome()).results;
-}
 
 export class SituationJobs {
   private readonly history = new Map<Situation, readonly SituationRun[]>();

@@ -8,7 +8,7 @@ import type { CheckResult } from '../../reports';
 import { pass, violation, type TestVerdict } from '../stage';
 import { stubCluster } from '../stage/testing';
 import { pause } from '../wait';
-import { runSituations } from './runSituations';
+import { runSituations } from '../run/testing/parts';
 import type { Situation } from './situation';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-timeouts-'));

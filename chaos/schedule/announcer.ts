@@ -1,8 +1,7 @@
 /** Prints each finding when it is made, so that nobody has to wait for the end of a long run. */
-import type { CheckResult } from '../../reports';
+import type { PropertyResult } from '../../reports';
 
-/** It may return a promise for the end of the work that these results cause. */
-export type Announce = (test: string, results: readonly CheckResult[]) => unknown;
+type Announce = (test: string, results: readonly PropertyResult[]) => void;
 
 /** Returns a function that prints the findings among a test's results, each title once. */
 export function announcer(print: (line: string) => void): Announce {
@@ -10,7 +9,7 @@ export function announcer(print: (line: string) => void): Announce {
   return (test, results) => {
     for (const result of results) {
       if (result.verdict !== 'fail' || result.symptomOf !== undefined) continue;
-      const { title, aliases } = result.finding;
+      const { title, aliases } = result.finding!;
       // A defect with aliases was known before the run.
       if (!titles.has(title) && aliases === undefined) print(`${test}: FOUND: ${title}`);
       titles.add(title);

@@ -62,3 +62,6 @@ export interface Turn {
   /** Whether other jobs wait for CPU time. */
   readonly isContested: () => boolean;
 }
+
+/** A test does a number of things or, if the user asks for that, works for a time. */
+export type Amount = { readonly count: number } | { readonly seconds: number };

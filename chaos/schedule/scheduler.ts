@@ -14,6 +14,7 @@ import { setMaxListeners } from 'node:events';
 import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { sum } from '../../src/basics/lists';
 import { thisMachine, type Machine } from '../machine';
+import { reserveSecondsOf, shares } from '../run/budget';
 import { OutOfTime } from '../stage/errors';
 import { pause } from '../wait';
 import { Admission, SAMPLE_MS, type RunningCounts } from './admission';
@@ -35,13 +36,8 @@ export interface SchedulerOptions {
   readonly machine?: Machine;
 }
 
-/** Jobs are stopped this long before the deadline, to heal, check and write the report. */
-const RESERVE_SHARE = 0.1;
-const RESERVE_SECONDS_MAX = 15;
 /** How many jobs a core runs at a time, on average. */
 const JOBS_PER_CORE = 3;
-/** A part gets more jobs at once if it would need more than this share of the time that is left. */
-const PART_SHARE = 0.6;
 const LANES_PER_CORE = 2;
 /** A job that has run this long has had its first slice, however little the store let it do. */
 const SLICE_SECONDS = 30;
@@ -68,8 +64,7 @@ export class Scheduler {
 
   constructor(private readonly options: SchedulerOptions = {}) {
     const { deadlineSeconds: seconds = Infinity, signal, machine = thisMachine() } = options;
-    const reserve = Math.min(RESERVE_SECONDS_MAX, RESERVE_SHARE * seconds);
-    this.endMs = this.startMs + (seconds - reserve) * 1_000;
+    this.endMs = this.startMs + (seconds - reserveSecondsOf(seconds)) * 1_000;
     this.signal = AbortSignal.any([this.stopping.signal, ...(signal ? [signal] : [])]);
     this.machine = machine;
   }
@@ -154,7 +149,7 @@ export class Scheduler {
     if (this.pace.secondsLeftOf(waiting) > this.secondsLeft) return false;
     const queued = this.queue.filter((job) => job.part === part && job.kind === kind);
     const seconds = sum([...running, ...queued].map((job) => this.pace.secondsLeftOf(job)));
-    const lanes = seconds / (PART_SHARE * this.secondsLeft);
+    const lanes = seconds / (shares.part * this.secondsLeft);
     return running.length < Math.min(lanes, LANES_PER_CORE * this.machine.cores);
   }
 
@@ -181,7 +176,7 @@ export class Scheduler {
   }
 
   private get isEarly(): boolean {
-    return performance.now() < (this.startMs + this.endMs) / 2;
+    return performance.now() < this.startMs + shares.firstRound * (this.endMs - this.startMs);
   }
 
   private turnOf(state: RunningJob): Turn {

@@ -15,7 +15,7 @@ import { corruption } from './corruption/corruption';
 import { exploreScenario } from './explore/explore';
 import { drawMessageSteps } from './messages/drawMessages';
 import { messages } from './messages/messages';
-import { runScenarioList } from '../runners/runScenarios';
+import { runScenarioList } from '../run/testing/parts';
 import { scenarioOf, type Scenario } from '../runners/scenario';
 import { clusterWithDefect, type PlantedDefect } from '../suite/testing/plants';
 

@@ -51,8 +51,8 @@ export function isInProfile(test: Pick<ClusterTest, 'tags'>, profile: ProfileNam
 
 function settingsOf(options: RunTestOptions): RunSettings {
   const { seed, seconds = 0, isShort = false, profile = 'etcd', memberCount, point } = options;
-  const { planFile, earlier, disk, choice, turn } = options;
-  const ofSearches = { point, planFile, earlier, disk, choice, turn };
+  const { planFile, earlier, disk, choice, turn, work } = options;
+  const ofSearches = { point, planFile, earlier, disk, choice, turn, work };
   return { seed, seconds, isShort, profile, memberCount, ...ofSearches };
 }
 

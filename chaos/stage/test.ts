@@ -45,6 +45,16 @@ export interface RunSettings {
   readonly choice?: TargetChoice | undefined;
   /** Makes `explore` breadth first. Default: it is not. */
   readonly turn?: Turn | undefined;
+  readonly work?: Partial<ExploreWork> | undefined;
+}
+
+export interface ExploreWork {
+  /** How many cases must reach a verdict. Default 60, or 20 in a short run. */
+  readonly cases: number;
+  /** Whether there is time for more. Default: until the test's time is up. */
+  readonly hasTime: () => boolean;
+  /** Options that are known to get wrong responses, and would end many cases. Default none. */
+  readonly flaws: readonly string[];
 }
 
 export interface EarlierDefects {

@@ -37,8 +37,6 @@ import { eventsBesideReads } from './watches/sharedConnections';
 import { watchers } from './watches/slowWatchers';
 import { watchStartSituations } from './watches/starts';
 
-export { runSituations } from '../runners/runSituations';
-export { runScenarioList } from '../runners/runScenarios';
 export type { Scenario } from '../runners/scenario';
 
 export const situations: readonly Situation[] = [

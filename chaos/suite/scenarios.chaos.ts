@@ -7,7 +7,7 @@ import { createRunDirectory, overallVerdict, writeReports } from '../../reports'
 import { reportOf } from '../report';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { scenarios } from '.';
-import { runScenarioList } from '../runners/runScenarios';
+import { runScenarioList } from '../run/testing/parts';
 
 const SECONDS_DEFAULT = 30;
 

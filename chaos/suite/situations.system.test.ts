@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { findOnPath } from '../targets/etcdProcess';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { describeWithEtcd } from '../testing';
-import { runSituations, situations } from '.';
+import { situations } from '.';
 import { versionOf } from '../targets/binaryVersions';
+import { runSituations } from '../run/testing/parts';
 
 let directory: string;
 

@@ -1,4 +1,4 @@
-/** What a wrong row does to the other tests, so that they avoid it and do not report it again. */
+/** What a wrong row does to other tests. It steers them and groups findings, but accepts none. */
 
 export interface Effects {
   /** The conditions of plans that name the row's options. A request with one may go wrong. */

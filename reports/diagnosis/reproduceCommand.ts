@@ -57,12 +57,16 @@ function narrowTo(
   property: PropertyResult,
 ): CliInvocation {
   const { name, operands } = invocation;
+  // Find the test's scenario by prefix: the test `memory-lag` belongs to the scenario `memory`.
+  const named = optionValue(invocation, '--only')?.split(',') ?? operands;
+  const scenario = named.find((one) => `${part}-`.startsWith(`${one}-`));
   if (name === 'verify') {
     const clearedFlags = Object.fromEntries(selectingFlags.map((flag) => [flag, undefined]));
-    return withOptions(invocation, { ...clearedFlags, '--only': testsOf(part, property) });
+    return withOptions(invocation, {
+      ...clearedFlags,
+      '--only': testsOf(scenario ?? part, property),
+    });
   }
-  // Find the test's scenario by prefix: the test `memory-lag` belongs to the scenario `memory`.
-  const scenario = operands.find((name) => `${part}-`.startsWith(`${name}-`));
   return name === 'chaos' && scenario ? { ...invocation, operands: [scenario] } : invocation;
 }
 

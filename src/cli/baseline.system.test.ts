@@ -3,17 +3,15 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { verify } from '../../chaos';
-import { runWithBaseline } from '../../chaos/baseline/baseline';
-import { openBuild } from '../../chaos/baseline/build';
+import { openBuild } from '../../chaos/baseline/openBuild';
 import { compareResponses } from '../../chaos/baseline/responses';
 import { validateWithBaseline } from '../../chaos/baseline/validation';
 import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
+import { tableTest } from '../../chaos/run/kinds/table';
+import { runSuite } from '../../chaos/run/testing/parts';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
-import { nothing } from '../../chaos/verify/amounts';
-import { narrowed } from '../../chaos/verify/narrowing';
 import { overallVerdict, type RunReport } from '../../reports';
 import { op } from '../history';
 
@@ -138,36 +136,12 @@ describeWithEtcd('a comparison with a baseline', () => {
   ])(
     'by the %s of what the target rejects, with a %s baseline, gives %s',
     async (method, name, verdict, regressions) => {
-      const progress = { update: () => undefined, line: () => undefined };
-      const shared = { profile: 'etcd', seed: '', signal, progress } as const;
-      const amounts = {
-        simulation: nothing,
-        requests: nothing,
-        situations: nothing,
-        workloads: nothing,
-        cases: 0,
-      };
-      const work = {
-        ...shared,
-        amounts,
-        rows: ['put and get', ...(method === 'table' ? ['nested transactions'] : [])],
-        workloads: [],
-        clients: 1,
-        simulate: jest.fn(),
-      };
-      const { baseline, properties } = await runWithBaseline({
-        ...shared,
-        targets: { target: etcd('broken'), baseline: etcd(name) },
-        directory: join(DIRECTORY, `${method}-${name}`),
-        comparesFeatures: method === 'survey',
-        deadlineSeconds: undefined,
-        earlier: { plans: [] },
-        planCount: 0,
-        failsOnChange: false,
-        markKnown: ({ properties }) => properties,
-        runTests: (run) =>
-          verify(run.only ? narrowed({ ...work, ...run }, run.only) : { ...work, ...run }, ''),
-      });
+      const rows = ['put and get', ...(method === 'table' ? ['nested transactions'] : [])];
+      const { baseline, properties } = await runSuite(
+        { tests: [tableTest(rows)], comparesFeatures: method === 'survey' },
+        { target: etcd('broken'), baseline: etcd(name) },
+        { seed: '', directory: join(DIRECTORY, `${method}-${name}`) },
+      );
       expect(baseline!.findings).toMatchObject(
         regressions.map((signature) => ({ signature, outcome: 'regression' })),
       );

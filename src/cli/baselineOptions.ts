@@ -1,15 +1,11 @@
 /** `--baseline`: runs a command's tests on a second build too, and reports what changed. */
-import type { ProfileName, TargetChoice } from '../../chaos';
-import { runWithBaseline, type BaselineOptions, type TestRun } from '../../chaos/baseline/baseline';
-import { parseDiff, type Diff } from '../../chaos/reach/diff';
-import { runWithCoverage } from '../../chaos/reach/reach';
-import type { RunReport } from '../../reports';
+import type { TargetChoice } from '../../chaos';
+import { parseDiff } from '../../chaos/reach/diff';
 import { MIB } from '../basics/sizes';
 import { orUsageError, UsageError } from '../runtime/command/usageError';
 import { readText } from '../runtime/textFile';
-import { acceptedBuildIn, changesSince } from './acceptedBuild';
+import { acceptedBuildIn } from './acceptedBuild';
 import type { Flags, OptionsOf } from './flags';
-import { markKnown, type KnownFile } from './knownOptions';
 import { parseTarget } from './verify/target';
 import { targetFromOptions, type TargetOptions } from './verify/targetOptions';
 
@@ -53,45 +49,5 @@ export function baselineFromOptions(
     target: targetFromOptions(own, () => undefined),
     isAccepted: accepted !== undefined,
     failsOnChange,
-  };
-}
-
-type Tests = Omit<BaselineOptions, 'targets' | 'failsOnChange' | 'markKnown' | 'profile'> & {
-  readonly target: TargetChoice;
-  readonly baseline?: Baseline | undefined;
-  readonly diff?: Diff | undefined;
-  readonly known?: KnownFile | undefined;
-  readonly profile: ProfileName;
-};
-
-/** Runs the tests on the target and, if there is one, on the baseline. */
-export function runOnBuilds({ diff, ...tests }: Tests): Promise<RunReport> {
-  if (diff !== undefined)
-    return runWithCoverage({ ...tests, diff }, (target) => runOnBuilds({ ...tests, target }));
-  const { target, baseline, known, directory, signal, deadlineSeconds, earlier } = tests;
-  if (baseline === undefined)
-    return tests.runTests({ side: 'target', target, directory, signal, deadlineSeconds, earlier });
-  return runWithBaseline({
-    ...tests,
-    targets: { target, baseline: baseline.target },
-    failsOnChange: baseline.failsOnChange,
-    sinceAccepted: baseline.isAccepted ? changesSince(baseline.target, target) : undefined,
-    markKnown: (report) =>
-      markKnown({ ...report, notes: [] }, known && { ...known, isUpdated: false }).properties,
-  });
-}
-
-export interface Progress {
-  update(text: string, parts?: readonly string[]): void;
-  line(text: string): void;
-}
-
-/** Marks the output of the baseline's run. A repeated test runs beside others, and is silent. */
-export function progressOf({ side, only }: TestRun, progress: Progress): Progress {
-  const prefix = side === 'baseline' ? 'baseline: ' : '';
-  if (only) return { update: () => undefined, line: () => undefined };
-  return {
-    update: (text, parts) => progress.update(prefix + text, parts),
-    line: (text) => progress.line(prefix + text),
   };
 }

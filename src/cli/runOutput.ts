@@ -32,7 +32,7 @@ export const runFlags = {
   ...jsonFlag,
 } satisfies Flags;
 
-type RunOptions = OptionsOf<typeof runFlags> & {
+export type RunOptions = OptionsOf<typeof runFlags> & {
   readonly minutes?: number;
   readonly earlier?: string;
 };

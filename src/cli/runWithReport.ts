@@ -10,7 +10,6 @@ import { join } from 'node:path';
 
 import { emptyReport } from '../../chaos';
 import { withScriptRuns } from '../../chaos/reproduce/runScripts';
-import type { EarlierDefects } from '../../chaos/stage/test';
 import {
   commandLineOf,
   overallVerdict,
@@ -22,7 +21,6 @@ import {
   type RunReport,
   type TargetReport,
 } from '../../reports';
-import type { Replay } from '../../reports/changes';
 import { maskedResult } from '../../reports/maskedResult';
 import { notifyRunFinished, type NotifyOptions } from './notify';
 import { markKnown, type KnownFile } from './knownOptions';
@@ -43,8 +41,6 @@ export interface ReportedRunPlan {
   readonly announcements?: NotifyOptions | undefined;
   /** The known failures, if any. */
   readonly known?: KnownFile | undefined;
-  /** The defects that the run knows from the start. Default none. */
-  readonly earlier?: EarlierDefects | undefined;
   /** Aborted if the run is interrupted. */
   readonly signal?: AbortSignal;
   /** The time in which the run must end, with the scripts of its findings. Default none. */
@@ -65,7 +61,6 @@ export interface RunContext {
   readonly command: string;
   /** To be called whenever a cluster has started. */
   readonly onTarget: (target: TargetReport) => void;
-  readonly earlier: EarlierDefects;
 }
 
 /** Disk space that is reserved at the start, so that a report without histories always fits. */
@@ -122,23 +117,6 @@ function isAwaited({ runsDirectory, announcements = {} }: ReportedRunPlan): bool
   return Boolean(webhook ?? metricsFile ?? onFinish) || existsSync(join(runsDirectory, 'latest'));
 }
 
-/** Adds what became of the stored plans to the report of a run. */
-async function withReplays(
-  earlier: EarlierDefects = { plans: [] },
-  run: (earlier: EarlierDefects) => Promise<RunReport>,
-): Promise<RunReport> {
-  const replays: Replay[] = [];
-  const report = await run({ ...earlier, onReplays: (all) => replays.push(...all) });
-  // Another test may show a defect whose plan passes.
-  const seen = report.properties.map(({ finding }) => finding?.signature);
-  const checked = replays.map(({ reason, ...replay }): Replay =>
-    seen.includes(replay.signature)
-      ? { ...replay, outcome: 'present' }
-      : { ...replay, ...(reason && { reason }) },
-  );
-  return replays.length === 0 ? report : { ...report, replays: checked };
-}
-
 /**
  * Executes a run and writes its report, adding the seed, times and other facts of the plan.
  * @throws the run's error, after recording it. A full disk is reported as a result instead.
@@ -189,10 +167,7 @@ export async function runWithReport(
   let failure: Error | undefined;
   try {
     if (refusal) throw refusal;
-    const context = { title: plan.title, command, onTarget };
-    const result = await withReplays(plan.earlier, (earlier) =>
-      run(directory, { ...context, earlier }),
-    );
+    const result = await run(directory, { title: plan.title, command, onTarget });
     report = markKnown({ ...result, target: targetOf(result) }, plan.known, plan.signal?.aborted);
     const withScripts = await withScriptRuns(report, {
       signal: plan.signal,

@@ -241,12 +241,14 @@ export class Search {
   }
 
   private get needsCase(): boolean {
-    const { cases, hasTime, isSought } = this.options;
+    const { cases, hasTime, isSought, otherBuild } = this.options;
     if (isSought && this.triage.register.defects.length > 0) return false;
     if (typeof cases === 'function') return cases();
     if (this.doubts.length >= Math.max(Math.min(DOUBTS_MAX, cases), this.totals.cases))
       return false;
-    return this.startedCount - this.doubts.length < cases || hasTime?.() === true;
+    // Each waiting failure needs runs on both builds, which must end before the deadline.
+    const isBehind = otherBuild !== undefined && this.triage.waitingCount > 0;
+    return this.startedCount - this.doubts.length < cases || (hasTime?.() === true && !isBehind);
   }
 
   private async runCase(caseNumber: number): Promise<void> {

@@ -68,7 +68,7 @@ it('a failure that the baseline has too costs two runs there, and no shrinking',
 
 it('a regression is announced before it is shrunk', async () => {
   const { found, runsAtNotice } = await compare(failsAt('compact'), failsAt(), [[put, compact]]);
-  expect([found, runsAtNotice]).toEqual([['only compact'], [8]]);
+  expect([found, runsAtNotice]).toEqual([['only compact'], [7]]);
 });
 
 it.each([
@@ -104,7 +104,8 @@ it('a defect that became far more frequent is a regression', async () => {
 });
 
 it.each([
-  [['etcd:rejected-peer-url'], 4, 'both compact'],
+  [['etcd:rejected-peer-url'], 10, 'both compact'],
+  [['etcd:rejected-peer-url'], 4, 'only compact'],
   [['etcd:rejected-peer-url'], 1, 'only compact'],
   [[], 1_000, ' compact'],
 ])(

@@ -4,11 +4,11 @@
  */
 import { isSevere, type BuildRuns } from '../../../models/check';
 import { beside } from '../../quiet';
-import { settleAll } from '../../wait';
+import { compareBuilds, hasRecurred, type Precedent, type Role } from '../../run/compare';
 import type { Failure } from '../run/failure';
 import { needsRepeat, type Recurrence } from './confirmation';
 import type { Counterexample } from './defects';
-import { alwaysFails, chanceLimits, compareBuilds, isOldRace, noRuns, withRun } from './rates';
+import type { Investigation } from './investigation';
 import { hasFailed, replayOnce, type Runner } from './replay';
 
 export interface OtherBuild extends Runner {
@@ -20,9 +20,8 @@ export interface OtherBuild extends Runner {
   readonly onDifference: (title: string) => void;
 }
 
-const PAIRS_AT_ONCE = 3;
-/** A race that needs more runs than this is tried again after it was shrunk, which is cheaper. */
-const RUNS_MAX = 12;
+/** A race that needs more runs is tried again after it was shrunk, which makes them cheaper. */
+const RUNS_MAX = 60;
 
 /** Whether a failure needs a shrunk plan and a trigger even if both builds have it. */
 export function needsPlan({ isAccepted }: OtherBuild, failure: Failure): boolean {
@@ -39,34 +38,21 @@ export async function failsOn(build: Runner, found: Counterexample): Promise<Rec
   return hasFailed(await (needsRepeat(failure) ? beside(run) : run()));
 }
 
-/** Returns which builds have a failure; undefined if a few runs do not decide that. */
-export async function ask(
-  found: Counterexample,
-  builds: { readonly own: Runner; readonly other: Runner },
-  { isNewSymptom, isListed }: { readonly isNewSymptom: boolean; readonly isListed: boolean },
+/** Returns which builds have a failure of a search; undefined if its runs do not decide that. */
+export async function buildsWith(
+  work: Investigation,
+  builds: Readonly<Record<Role, Runner>>,
+  precedent: Precedent,
 ): Promise<BuildRuns | undefined> {
-  const tallies = { own: noRuns, other: noRuns };
-  const run = async (side: keyof typeof builds): Promise<void> => {
-    const recurrence = await failsOn(builds[side], found);
-    tallies[side] = withRun(tallies[side], recurrence);
-  };
-  await run('other');
-  // The other build must show a new symptom twice, since a single failure there may be rare.
-  if (isNewSymptom && tallies.other.failures > 0) await run('other');
-  if (alwaysFails(tallies.other))
-    return { ...tallies, outcome: 'both', own: withRun(noRuns, true) };
-  // Most timeouts come from a busy machine, which several clusters at once would make busier.
-  if (found.failure.isTimeout && tallies.other.failures === 0 && !isListed) {
-    await run('own');
-    if (tallies.own.failures === 0) return undefined;
-  }
-  for (let count = 0; count < RUNS_MAX; count += PAIRS_AT_ONCE) {
-    await settleAll(Array.from({ length: PAIRS_AT_ONCE }, () => [run('other'), run('own')]).flat());
-    const outcome = compareBuilds(tallies.own, tallies.other, chanceLimits.regression, 2);
-    if (outcome !== undefined) return { outcome, ...tallies };
-    if (isListed && isOldRace(tallies.own, tallies.other)) return { outcome: 'both', ...tallies };
-    if (tallies.own.failures === 0 || tallies.other.runs === 0) break;
-  }
-  const isReal = tallies.own.failures > 0 || !needsRepeat(found.failure);
-  return isReal && tallies.other.failures > 0 ? { outcome: 'both', ...tallies } : undefined;
+  const { found } = work;
+  const { outcome, ...tallies } = await compareBuilds({
+    again: (role) => failsOn(builds[role], found),
+    goesOn: async (runs) => {
+      // A timeout that does not recur at once is worth no more runs until it is confirmed.
+      const mayBeStall = work.outcome === 'open' && runs.own.runs > 0 && !hasRecurred(runs);
+      return mayBeStall ? (await work.confirm()) === 'confirmed' : runs.own.runs < RUNS_MAX;
+    },
+    precedent: () => precedent,
+  });
+  return outcome && { outcome, ...tallies };
 }

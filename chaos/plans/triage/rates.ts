@@ -1,5 +1,5 @@
 /**
- * The one statistical rule: Fisher's exact test on two counts of runs. It decides whether a build
+ * Fisher's exact test on two counts of runs. It decides whether a build
  * has a defect more often than another, whether a defect is fixed, and whether a failure goes away.
  */
 import type { Tally } from '../../../reports/changes';
@@ -19,14 +19,6 @@ export function withRun(tally: Tally, hasFailed: boolean | undefined): Tally {
 
 export function alwaysFails({ runs, failures }: Tally): boolean {
   return runs > 0 && failures === runs;
-}
-
-/**
- * Whether a defect that is listed for the other build is still a race: at most a third of its runs
- * fail. If that build cannot run the plan, the plan may be a new way to reach the defect.
- */
-export function isOldRace(own: Tally, other: Tally): boolean {
-  return other.runs > 0 && own.runs > 0 && own.runs >= 3 * own.failures;
 }
 
 function rateOf({ runs, failures }: Tally): number {
@@ -55,21 +47,6 @@ export function failsFarMoreOften(one: Tally, other: Tally, chanceMax: number): 
 /** Whether the first tally could still come to fail far more often, if it went on as it began. */
 export function mayFailFarMoreOften(one: Tally, other: Tally): boolean {
   return rateOf(one) > (FREQUENCY_FACTOR / 2) * rateOf(other);
-}
-
-/**
- * Compares the build that showed a defect with the other one. Returns undefined if more runs are
- * needed. A cheap test needs two failures on the other build, since one may be a rare one.
- */
-export function compareBuilds(
-  finder: Tally,
-  other: Tally,
-  chanceMax: number,
-  otherFailuresMin = 1,
-): 'both' | 'only' | undefined {
-  if (failsFarMoreOften(finder, other, chanceMax)) return 'only';
-  const isAlike = other.failures >= otherFailuresMin && !mayFailFarMoreOften(finder, other);
-  return isAlike ? 'both' : undefined;
 }
 
 /** Returns how many passes are unlikely to be chance, for a plan with this failure rate. */

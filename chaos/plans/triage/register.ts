@@ -4,6 +4,7 @@ import { crc32 } from 'node:zlib';
 import type { Finding } from '../../../models';
 import { isSevere } from '../../../models/check';
 import { listedNamesOf } from '../../../reports/diagnosis/listedDefects';
+import type { Precedent } from '../../run/compare';
 import type { EarlierDefects } from '../../stage/test';
 import type { Plan } from '../format/plan';
 import { planText, writePlan } from '../format/planFile';
@@ -62,15 +63,7 @@ export class Register {
   /** The new defects, and then those that the other build has too, or that are stored. */
   get all(): readonly Defect[] {
     const present = this.stored.filter(({ hasWorsened }) => !hasWorsened);
-    // Nothing but its symptom is known of a defect whose plan has never failed again.
-    const own = this.defects.filter(
-      ({ builds, replays, failure }) =>
-        builds !== undefined ||
-        replays.runs === 0 ||
-        replays.failures > 0 ||
-        !this.sharedLike(failure),
-    );
-    return [...own, ...this.shared, ...present.flatMap(({ defect }) => defect ?? [])];
+    return [...this.defects, ...this.shared, ...present.flatMap(({ defect }) => defect ?? [])];
   }
 
   get symptoms(): readonly string[] {
@@ -167,7 +160,13 @@ export class Register {
     return true;
   }
 
-  listedNamesOf(result: Result): readonly string[] {
+  /** Says why the other build, with these `listed` defects, is expected to have a failure. */
+  precedentOf(result: Result, listed: readonly string[] = []): Precedent {
+    if (this.listedNamesOf(result).some((id) => listed.includes(id))) return 'listed';
+    return this.sharedLike(result.failure) && 'shown';
+  }
+
+  private listedNamesOf(result: Result): readonly string[] {
     const { failure, builds } = result;
     return listedNamesOf({
       ...this.findingOf(result),
@@ -227,7 +226,7 @@ export class Register {
     return hasTime && recheckedSightings.includes(length) && !isSettled;
   }
 
-  sharedLike({ symptom, crash }: Failure): Defect | undefined {
+  private sharedLike({ symptom, crash }: Failure): Defect | undefined {
     return this.shared.find(
       ({ failure }) => failure.symptom === symptom && failure.crash?.line === crash?.line,
     );
@@ -256,7 +255,7 @@ export class Register {
     // A panic gets its present signature, since an earlier release named it by its line.
     const isPanic = result.failure.crash?.isPanic === true;
     const names = { aliases, ...(!isPanic && { signature: shows.signature }) };
-    return { ...defect, names, knownBy: 'plan', storedText: text };
+    return { ...defect, names, builds: stored.defect?.builds, knownBy: 'plan', storedText: text };
   }
 
   /** A new defect must not have another one's name, or known.yaml would accept it. */

@@ -19,7 +19,7 @@ import { compare, couldExplain, formIn, type Comparison } from './comparison';
 import { needsRepeat } from './confirmation';
 import { unfinished, type Counterexample } from './defects';
 import { Investigation, type Budget, type Result } from './investigation';
-import { ask, failsOn, needsPlan, type OtherBuild } from './otherBuild';
+import { buildsWith, failsOn, needsPlan, type OtherBuild } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
 import { Register, type RegisterOptions, type Source } from './register';
 import { isSought, observe } from './replay';
@@ -189,16 +189,16 @@ export class Triage {
     const repeat = (stored: StoredDefect): void => {
       this.repeats.set(key, stored);
       this.absorb(stored, work.found, source);
+      if (work.builds?.outcome === 'only')
+        stored.defect = { ...stored.defect!, builds: work.builds };
     };
     for (const stored of this.stored.filter((one) => one.isIdenticalTo(failure))) {
       await this.isPresent(stored, false);
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
-    const old = register.sharedLike(failure);
-    if (other) {
-      const isListed = register.listedNamesOf(work.result).some((id) => other.listed?.includes(id));
-      work.builds = await ask(work.found, { own, other }, { isNewSymptom: !old, isListed });
-    }
+    const precedent = other && register.precedentOf(work.result, other.listed);
+    if (other) work.builds = await buildsWith(work, { own, other }, precedent);
+    if (work.outcome === 'dismissed') return this.settle(work, source);
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
@@ -213,9 +213,6 @@ export class Triage {
     const recurs = work.replays.failures > 0;
     if (!recurs && race !== undefined) return repeat(race);
     if (this.mayBeLeftover(work)) return this.settle(work, source);
-    // An old panic is a regression only if a new way to reach it is proven.
-    if (failure.crash?.isPanic) work.builds ??= old?.builds;
-    if (this.isExcusedByBuild(work, source)) return;
     if (work.builds?.outcome === 'only' && comparison.outcome === 'new')
       other!.onDifference(titleOf(failure));
     work.spend(this.options.budgetOf(failure));
@@ -265,7 +262,7 @@ export class Triage {
   /** A smaller plan may show an old defect if it gains a stored trigger, or fails the baseline. */
   private shrink(work: Investigation): Promise<void> {
     const others = this.stored.filter((stored) => !couldExplain(stored, work.found));
-    const baseline = work.builds?.outcome === 'only' ? this.options.otherBuild : undefined;
+    const baseline = work.builds?.outcome === 'both' ? undefined : this.options.otherBuild;
     return work.shrink(
       async (smaller) =>
         others.some((stored) => couldExplain(stored, smaller)) ||
@@ -286,12 +283,13 @@ export class Triage {
     );
     const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
     if (cause !== undefined) return this.absorb(cause, found, source);
-    if (failure.crash?.isPanic) work.builds ??= this.register.sharedLike(failure)?.builds;
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
     const unmeasured = this.unmeasuredFor(work, source);
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
     // A pending panic may return every night, but a recorded one is known from the next night on.
+    // The trials of an ordinary comparison go on after the search, and decide the failure then.
     const isOwnDefect =
+      (this.options.otherBuild?.isAccepted === false && work.builds === undefined) ||
       this.isNewInBuild(work.builds) ||
       (this.options.earlier?.isUnchanged && failure.crash?.isPanic);
     if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);

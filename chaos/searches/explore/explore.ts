@@ -2,7 +2,7 @@
  * The scenario `explore`: a stateful fast-check test on real clusters. Each case combines a few
  * features and faults, is judged only by general checks, and shrinks if it fails.
  */
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type fc from 'fast-check';
@@ -10,7 +10,7 @@ import type { CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
 import { thisMachine } from '../../machine';
 import { Admission } from '../../schedule/admission';
-import type { Stage, TestContext } from '../../stage';
+import type { Stage } from '../../stage';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
 import { Workers } from '../../runners/workers';
 import { derivedPlans } from '../../plans/draw/derive';
@@ -37,64 +37,50 @@ import {
   openGround,
   type OpenedGround,
 } from '../../plans/search/openGround';
+import { finishSecondsOf, startClock } from '../../run/budget';
+import type { ExploreWork, RunSettings } from '../../stage/test';
 
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
 export const SHORT_CASES = 20;
 
-export interface ExploreWork {
-  /** How many cases must reach a verdict. Default 60, or 20 in a short run. */
-  readonly cases?: number;
-  /** Whether there is time for more. Default: until the test's seconds are up. */
-  readonly hasTime?: () => boolean;
-  /** Options that are known to get wrong responses, and would end many cases. Default none. */
-  readonly flaws?: readonly string[];
-}
-
-/** The last cases need this long to end and to have their failures decided, timeouts included. */
-export function finishSecondsOf(searchSeconds: number): number {
-  return Math.min(120, Math.max(15, 0.12 * searchSeconds));
-}
-
-export function exploreTest(work: ExploreWork = {}): LongTest {
-  return {
-    name: EXPLORE,
-    promise: 'Generated cases that combine any requests, settings and faults find no defect',
-    needs: [],
-    clusterOptions: { memberCount: 1, electionMs: 100, partitions: false },
-    seconds: 15,
-    tags: ['timed', 'kubernetes', 'anySize', 'search'],
-    run: async (stage, context) => {
-      // Only a search with a turn has a deadline, at which it is stopped.
-      const finishSeconds = context.turn ? finishSecondsOf(context.seconds) : 0;
-      const endMs = performance.now() + (context.seconds - finishSeconds) * 1_000;
-      const hasTime = (): boolean => performance.now() < endMs;
-      const opened = await openGround(stage, context, EXPLORE);
-      await using ground = opened.ground;
-      const cases = { drawn: plans(opened.scope), hasRoom: roomFor(context) };
-      return await explore({ ...opened, ...cases, ground }, stage, context, { hasTime, ...work });
-    },
-  };
-}
+export const exploreTest: LongTest = {
+  name: EXPLORE,
+  promise: 'Generated cases that combine any requests, settings and faults find no defect',
+  needs: [],
+  clusterOptions: { memberCount: 1, electionMs: 100, partitions: false },
+  seconds: 15,
+  tags: ['timed', 'kubernetes', 'anySize', 'search'],
+  run: async (stage, context) => {
+    const opened = await openGround(stage, context, EXPLORE);
+    await using ground = opened.ground;
+    const otherBuild = otherBuildOf(ground, stage, context.earlier);
+    const cases = { drawn: plans(opened.scope), hasRoom: roomFor(context) };
+    return await explore({ ...opened, ...cases, otherBuild }, stage, context);
+  },
+};
 
 /** It gets more of a run's time than all other timed scenarios together. */
-export const exploreScenario: Scenario = { ...scenarioOf(exploreTest()), weight: 12 };
+export const exploreScenario: Scenario = { ...scenarioOf(exploreTest), weight: 12 };
+
+interface Cases extends OpenedGround, Pick<SearchOptions, 'otherBuild'> {
+  readonly drawn: fc.Arbitrary<Plan>;
+  readonly hasRoom: (runningCount: number) => boolean;
+}
 
 /** Runs the search on any ground: real clusters, or a simulated store. */
 export async function explore(
-  opened: OpenedGround &
-    Pick<Required<SearchOptions>, 'hasRoom'> & { readonly drawn: fc.Arbitrary<Plan> },
+  opened: Cases,
   stage: Stage,
-  context: Pick<TestContext, 'isShort' | 'planFile' | 'earlier' | 'turn' | 'choice'>,
-  work: ExploreWork,
+  context: Partial<RunSettings>,
 ): Promise<readonly CheckResult[]> {
-  const { cases = context.isShort ? SHORT_CASES : CASES_DEFAULT, hasTime } = work;
+  const { cases, hasTime, flaws } = { ...usualWorkOf(context), ...context.work };
   const { scope, ground, directory, signal } = opened;
   const { planFile, choice } = context;
   const { accepted, isBlind, onReplays } = context.earlier ?? {};
   const earlier = earlierOn(stage, context.earlier);
   // A worker needs more time to warm up than a few cases would save.
-  const isLong = planFile === undefined && (cases > SHORT_CASES || hasTime?.() === true);
+  const isLong = planFile === undefined && (cases > SHORT_CASES || hasTime());
   await using workers = choice && isLong && !scope.isLive ? new Workers(choice) : undefined;
   const search: Search = new Search({
     ground,
@@ -104,7 +90,7 @@ export async function explore(
     findingOf: findingOfDefect,
     choose: (number, known) => choose(number, known),
     turn: context.turn,
-    otherBuild: otherBuildOf(ground, stage, context.earlier),
+    otherBuild: opened.otherBuild,
     runCase: workers?.caseRunnerOf(ground),
     sizes: [...scope.features.keys()],
     keepsRequests: scope.isKubernetes,
@@ -129,13 +115,13 @@ export async function explore(
   });
   const stored = search.replayed.map(({ plan }) => plan);
   const derived = isBlind ? undefined : derivedPlans(stored, scope);
-  const choose = drawing(opened.drawn, stage.random, work.flaws, derived);
+  const choose = drawing(opened.drawn, stage.random, flaws, derived);
   if (planFile !== undefined) await replay(search, planFile, scope);
   else {
     await search.run();
     onReplays?.(search.replayed.map(({ replay }) => replay));
     stage.notes.push(...notesOf(search, scope));
-    await writeRecords(search, directory);
+    writeRecords(search, directory);
   }
   if (search.totals.faults > 0) stage.faults.countUnrecorded('planned fault', search.totals.faults);
   const stopReason = opened.stopReason();
@@ -148,6 +134,14 @@ export async function explore(
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
 }
 
+function usualWorkOf({ isShort, seconds = 0, turn, earlier }: Partial<RunSettings>): ExploreWork {
+  // Only a search with a turn has a deadline, at which it is stopped.
+  const finishSeconds = turn ? finishSecondsOf(seconds, earlier?.otherBuild ? 2 : 1) : 0;
+  const timeLeft = startClock(seconds);
+  const hasTime = (): boolean => timeLeft()! > finishSeconds;
+  return { cases: isShort ? SHORT_CASES : CASES_DEFAULT, hasTime, flaws: [] };
+}
+
 /** @throws Unsupported if the target cannot run the plan, or passes only by rejecting it. */
 async function replay(search: Search, file: string, scope: OpenedGround['scope']): Promise<void> {
   const plan = readPlan(file);
@@ -155,16 +149,18 @@ async function replay(search: Search, file: string, scope: OpenedGround['scope']
   if (search.defects.length + search.triage.register.pending.length === 0) fitted(plan, scope);
 }
 
-async function writeRecords(search: Search, directory: string): Promise<void> {
-  await mkdir(directory, { recursive: true });
-  await writeFile(join(directory, 'coverage.tsv'), search.coverage.table());
+function writeRecords(search: Search, directory: string): void {
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(join(directory, 'coverage.tsv'), search.coverage.table());
   if (search.doubts.length > 0)
-    await writeFile(join(directory, 'inconclusive.txt'), doubtsText(search));
+    writeFileSync(join(directory, 'inconclusive.txt'), doubtsText(search));
 }
 
 /** While other parts wait for CPU time, the cases leave most of it to them. */
-function roomFor({ turn, earlier }: TestContext): (runningCount: number) => boolean {
-  const machine = thisMachine();
+export function roomFor(
+  { turn, earlier }: Partial<RunSettings>,
+  machine = thisMachine(),
+): (runningCount: number) => boolean {
   const admission = new Admission(machine);
   // In a comparison, some of the room goes to the questions to the other build.
   const countMax = machine.cores * (earlier?.otherBuild ? 2 : 1);

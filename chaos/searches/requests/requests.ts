@@ -18,11 +18,10 @@ import { earlierOn, otherBuildOf, openGround } from '../../plans/search/openGrou
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
 import { Random } from '../../random';
-import type { Turn } from '../../schedule/job';
+import type { Amount, Turn } from '../../schedule/job';
 import { runTest, type MakeCluster, type Stage } from '../../stage';
 import type { EarlierDefects, TestContext } from '../../stage/test';
 import { makeTarget, type TargetChoice } from '../../targets/makeTarget';
-import type { Amount } from '../../verify/amounts';
 import { isAccepted } from '../../plans/search/controls';
 import { edgeCaseCalls } from './edgeCases';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';
@@ -66,7 +65,7 @@ export interface RequestsOptions {
     line(text: string): void;
   };
   readonly signal: AbortSignal;
-  readonly onTarget?: (target: TargetReport) => void;
+  readonly onTarget?: ((target: TargetReport) => void) | undefined;
   /** Called with the results so far, whenever they have a new failure. */
   readonly onResults?: (results: readonly CheckResult[]) => void;
 }
@@ -126,7 +125,6 @@ export async function checkRequestsOn(
     if (signal.aborted) return inconclusiveResults(run.stop.reason);
     throw run.stop.error;
   }
-  options.onResults?.(run.result);
   return run.result;
 }
 

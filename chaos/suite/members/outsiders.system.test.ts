@@ -3,8 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { runSituations, situations } from '..';
+import { situations } from '..';
 import { clusterWithDefect, type PlantedDefect } from '../testing/plants';
+import { runSituations } from '../../run/testing/parts';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-outsiders-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));

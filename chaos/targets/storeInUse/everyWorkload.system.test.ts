@@ -9,7 +9,7 @@ import type { ClusterTest } from '../../stage';
 import { runChaos, runUnderFaults } from '../../runners/underFaults';
 import { scenarios } from '../../suite';
 import { exploreTest } from '../../searches/explore/explore';
-import { runScenarioList } from '../../runners/runScenarios';
+import { runScenarioList } from '../../run/testing/parts';
 import { endpoints } from '../endpoints';
 import { workloads } from '../../workloads';
 import { Allowance } from './allowance';
@@ -90,9 +90,9 @@ it('on a live cluster, a workload that needs compaction is skipped without --all
 it('on a live cluster, explore passes and leaves no key', async () => {
   const allowance = new Allowance({ intrusions: [] });
   const { properties } = await runUnderFaults(
-    exploreTest({ cases: 6, hasTime: () => false }),
+    exploreTest,
     endpoints({ urls: store.urls, allowance }),
-    { seed: 'own keys', directory: join(directory, 'explore') },
+    { seed: 'own keys', directory: join(directory, 'explore'), work: { cases: 6 } },
   );
   expect(properties).toMatchObject([{ verdict: 'ok', evidence: { counts: { cases: 6 } } }]);
   expect(allowance.notSent).toEqual([]);

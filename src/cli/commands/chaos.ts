@@ -1,31 +1,18 @@
 /** `crucible chaos`: runs fault scenarios on real clusters, and writes one report for all. */
 import type { Command } from 'commander';
-import {
-  EXPLORE,
-  hasTag,
-  PlanFileError,
-  readPlan,
-  scenarios,
-  makeTarget,
-  TargetError,
-  type Scenario,
-  type TargetChoice,
-} from '../../../chaos';
-import { planCounts } from '../../../chaos/baseline/sequentialPlans';
+import { EXPLORE, hasTag, PlanFileError, readPlan, scenarios, type Scenario } from '../../../chaos';
+import { scenarioNames, TIMED_MINUTES, verifyNames } from '../../../chaos/run/catalogue';
 import { withOptions, type CliInvocation } from '../../../reports';
-import { startTask } from '../../runtime/command/interrupt';
-import { baselineFlags, baselineFromOptions, diffFlag, runOnBuilds } from '../baselineOptions';
+import { baselineFlags, diffFlag } from '../baselineOptions';
 import { earlierFlag } from '../knownPlans';
 import { invocationOf, recordOptions } from '../invocation';
 import { listTests, listFlag } from '../listTests';
-import { finishRun, runFlags, planOf } from '../runOutput';
+import { runFlags } from '../runOutput';
 import type { Shard } from '../../basics/shard';
 import { listed } from '../../basics/words';
 import { UsageError } from '../../runtime/command/usageError';
-import { scenarioNames, verifyNames } from '../testNames';
-import { checkBinaries } from '../verify/binaryCheck';
-import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
-import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
+import { parseMemberCount } from '../verify/memberOptions';
+import { settleTarget, targetFlags, profileFlag } from '../verify/targetOptions';
 import { examples, nameList, paragraph, runExitCodes } from '../help/layout';
 import { duration } from '../units';
 import { closest, unknownName } from '../usage/names';
@@ -33,8 +20,8 @@ import { adding, Mistake, replacing, withoutFlag, withoutOperand } from '../usag
 import { parseShard } from '../numbers';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
 import { allowHelp } from '../verify/storeInUse';
-import { runWithReport } from '../runWithReport';
-import { runScenarios, TIMED_MINUTES } from '../runScenarios';
+import { runPreset } from '../runPreset';
+import { printWarning } from '../output';
 
 const helpSections = [
   nameList(
@@ -131,56 +118,20 @@ export function chaosInvocationOf(command: Command, names: readonly string[]): C
 }
 
 /** Runs the named scenarios, prints their result and sets the exit code. */
-export async function runChaos(
-  names: readonly string[],
+export function runChaos(
+  only: readonly string[],
   options: Omit<ChaosOptions, 'only'>,
   invocation: CliInvocation,
 ): Promise<void> {
-  const { shard, members } = options;
-  const selected = scenarios.filter(({ name }) => names.includes(name));
+  const selected = scenarios.filter(({ name }) => only.includes(name));
   checkPlan(options.plan, selected);
   checkPoint(options.point, selected);
-  using task = startTask();
-  const { print, progress, signal } = task;
-  const baseline = baselineFromOptions(options);
-  const wanted = targetFromOptions(options, print);
-  checkMemberCount(wanted, members);
   const fixed = selected.filter(({ tests }) => !hasTag(tests[0]!, 'anySize'));
-  if (members !== undefined && fixed.length > 0)
-    print(`--members does not apply to ${listed(fixed.map(({ name }) => name))}.`);
-  if (options.disk && !names.includes('crashes') && !names.includes('power'))
-    print('--disk applies only to crashes and power.');
-  const title = names.length === 1 ? `chaos ${names[0]}` : 'chaos';
-  const checkTargets = (): Promise<void> => checkBinaries(wanted, baseline?.target, task);
-  const plan = {
-    ...planOf(options, invocation, task),
-    title,
-    shard,
-    checkTargets,
-  };
-  const run = await runWithReport({ ...plan, target: wanted.kind }, async (directory, context) => {
-    const { choice, caveat, notes } = await resolveTarget(wanted, options, directory, signal);
-    notes.forEach(print);
-    // The baseline falls back to processes too.
-    const runtime = caveat === undefined ? {} : ({ runtime: 'process' } as const);
-    const report = await runOnBuilds({
-      ...plan,
-      target: choice,
-      baseline: baseline && { ...baseline, target: { ...baseline.target, ...runtime } },
-      profile: options.profile,
-      planCount: planCounts[options.quick || options.short ? 'short' : 'usual'],
-      planFile: options.plan,
-      diff: options.diff,
-      comparesFeatures: names.includes(EXPLORE) && options.plan === undefined,
-      hasLongTests: selected.some(({ tests }) => !hasTag(tests[0]!, 'timed')),
-      directory,
-      earlier: context.earlier,
-      runTests: (tests) =>
-        runScenarios(tests, { ...options, seed: plan.seed, selected, context, progress }),
-    });
-    return { ...report, notes: [...notes, ...report.notes], ...(caveat && { caveat }) };
-  });
-  finishRun(run, options, task);
+  if (options.members !== undefined && fixed.length > 0)
+    printWarning(`--members does not apply to ${listed(fixed.map(({ name }) => name))}.`);
+  if (options.disk && !only.includes('crashes') && !only.includes('power'))
+    printWarning('--disk applies only to crashes and power.');
+  return runPreset('chaos', { ...options, only }, invocation);
 }
 
 function checkPlan(file: string | undefined, selected: readonly Scenario[]): void {
@@ -228,25 +179,4 @@ function unknownScenario(typed: string): Mistake {
 export function shardOf<T>(items: readonly T[], shard: Shard | undefined): readonly T[] {
   if (shard === undefined) return items;
   return items.filter((_, i) => i % shard.count === shard.index - 1);
-}
-
-/** Returns the target to use. Without containers, it falls back to processes if that is allowed. */
-async function resolveTarget(
-  choice: TargetChoice,
-  { strict }: Pick<ChaosOptions, 'strict'>,
-  directory: string,
-  signal: AbortSignal,
-): Promise<{ choice: TargetChoice; caveat?: string; notes: readonly string[] }> {
-  try {
-    await makeTarget(choice, directory, {}, signal);
-    return { choice, notes: [] };
-  } catch (error) {
-    const isContainer = 'runtime' in choice && choice.runtime === 'container';
-    if (!(error instanceof TargetError) || !isContainer || strict) throw error;
-    return {
-      choice: { ...choice, runtime: 'process' },
-      caveat: 'on processes instead of containers',
-      notes: [`using processes instead of containers: ${error.message}`],
-    };
-  }
 }

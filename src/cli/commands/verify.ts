@@ -1,41 +1,30 @@
 /** `crucible verify`: runs generated tests, scripted situations, workloads and the simulator. */
 import type { Command } from 'commander';
+import { API_SERVER_TEST_NAME, EXPLORE, workloadNames } from '../../../chaos';
 import {
-  API_SERVER_TEST_NAME,
-  defaultAmounts,
-  EXPLORE,
-  nothing,
-  profiles,
-  workloadNames,
-  type Amounts,
-} from '../../../chaos';
-import { API } from '../../../chaos/validate/results';
-import { quickSteps } from '../../../chaos/verify/quick';
-import { startTask } from '../../runtime/command/interrupt';
-import { baselineFromOptions } from '../baselineOptions';
+  allWorkloadNames,
+  partNames,
+  quickNames,
+  scenarioNames,
+  situationNames,
+  testNames,
+  usualWork,
+} from '../../../chaos/run/catalogue';
+import { presetOf, type Preset } from '../../../chaos/run/select';
 import { invocationOf, recordOptions } from '../invocation';
 import { listTests, listFlag } from '../listTests';
 import { positiveInteger } from '../numbers';
-import { finishRun, rowsFlags, planOf } from '../runOutput';
+import { rowsFlags } from '../runOutput';
 import { nameListParser } from '../usage/names';
-import { checkBinaries } from '../verify/binaryCheck';
 import { checkApiServerOption } from '../verify/apiServerOption';
-import { checkMemberCount, parseMemberCount } from '../verify/memberOptions';
-import { settleTarget, targetFromOptions } from '../verify/targetOptions';
-import { runVerify } from '../verify/verify';
+import { parseMemberCount } from '../verify/memberOptions';
+import { settleTarget } from '../verify/targetOptions';
+import { runPreset } from '../runPreset';
 import { examples, onRequest, paragraph, runExitCodes } from '../help/layout';
 import { duration } from '../units';
 import { Mistake, withoutOperand } from '../usage/mistake';
 import { type Flags, type OptionsOf, newCommand, requireOnly } from '../flags';
 import { allowHelp } from '../verify/storeInUse';
-import {
-  allWorkloadNames,
-  partNames,
-  selectionOf,
-  situationNames,
-  testNames,
-  type Selection,
-} from '../testNames';
 import { chaosInvocationOf, runChaos, scenarioFlags } from './chaos';
 
 const helpSections = [
@@ -74,7 +63,7 @@ const optionGroups = {
 const selections = ['workload', 'situation', 'apiserver', 'cases'];
 const amounts = ['seconds', 'seeds', 'simulationSeconds', 'requestSeconds', 'situationSeconds'];
 const secondsOrZero = duration('seconds', { allowsZero: true });
-const { cases, simulation, requests, workloads } = defaultAmounts;
+const { cases, seeds, sequences, operations } = usualWork;
 
 const flags = {
   ...scenarioFlags,
@@ -82,14 +71,14 @@ const flags = {
   ...rowsFlags,
   '--auth': 'enable authentication; workloads run as an etcd user other than root',
   '--quick': {
-    help: `run only short forms of ${quickSteps.join(', ')}`,
+    help: `run only short forms of ${quickNames.join(', ')}`,
     conflicts: [...selections, ...amounts],
   },
   '--only <names>': {
     help: 'parts, workloads, situations or scenarios to run',
     parse: nameListParser('test', testNames),
   },
-  '--step <names>': { parse: nameListParser('step', quickSteps), implies: { quick: true } },
+  '--step <names>': { parse: nameListParser('step', quickNames), implies: { quick: true } },
   '--workload <names>': { parse: nameListParser('workload', allWorkloadNames) },
   '--situation <names>': { parse: nameListParser('situation', situationNames) },
   '--members <n>': {
@@ -111,13 +100,13 @@ const flags = {
     parse: secondsOrZero,
   },
   '--seeds <n>': {
-    help: `number of simulations, for the reference store only (default: ${simulation.count})`,
+    help: `number of simulations, for the reference store only (default: ${seeds})`,
     parse: positiveInteger,
   },
   '--request-seconds <time>': {
     help:
       'time for random requests without faults; 0 skips them ' +
-      `(default: until ${requests.count} sequences are compared with the model)`,
+      `(default: until ${sequences} sequences are compared with the model)`,
     parse: secondsOrZero,
   },
   '--situation-seconds <time>': {
@@ -127,7 +116,7 @@ const flags = {
   '--seconds <time>': {
     help:
       'total time for the workloads under faults ' +
-      `(default: until each has ${workloads.count} operations and every kind of fault)`,
+      `(default: until each has ${operations} operations and every kind of fault)`,
     parse: duration('seconds'),
   },
 } satisfies Flags;
@@ -160,65 +149,31 @@ function rejectTestName(operand: string): void {
 
 async function verify(_: unknown, options: VerifyOptions, command: Command): Promise<void> {
   if (options.list === true) return listTests(options);
-  const selection = selectionOf(options);
-  if (selection.scenarios) return verifyScenarios(selection.scenarios, options, command);
-  await checkApiServerOption({ ...options, workload: selection.workloads ?? [] });
-  const { profile, apiserver, members } = options;
-  using task = startTask();
-  const baseline = baselineFromOptions(options);
-  const target = targetFromOptions(options, task.print);
-  checkMemberCount(target, members);
-  const usual = [...profiles[profile].workloads, ...(apiserver ? [API_SERVER_TEST_NAME] : [])];
-  const run = await runVerify({
-    ...planOf(options, invocationOf(command, []), task),
-    checkTargets: () => checkBinaries(target, baseline?.target, task),
-    target,
-    baseline,
-    diff: options.diff,
-    isQuick: options.quick === true,
-    steps: selection.steps,
-    hasTable: isSelected(selection, API),
-    amounts: amountsOf(options, selection),
-    hasCaseCount: options.cases !== undefined,
-    situations: selection.situations,
-    profile,
-    workloads: isSelected(selection, 'workloads') ? (selection.workloads ?? usual) : [],
-    apiServer: apiserver,
-    clients: options.clients,
-    memberCount: members,
-  });
-  finishRun(run, options, task);
+  const { only = [], workload = [] } = options;
+  const preset = presetOf(options);
+  if (preset === 'chaos') {
+    const applicable = { ...scenarioFlags, '--only': {}, '--quick': {}, '--members': {} };
+    requireOnly(command, applicable, 'scenarios');
+    return runChaos(only, options, chaosInvocationOf(command, only));
+  }
+  checkNames(only, preset);
+  await checkApiServerOption({ ...options, workload: [...workload, ...only] });
+  return runPreset(preset, options, invocationOf(command, []));
 }
 
-function verifyScenarios(
-  names: readonly string[],
-  options: VerifyOptions,
-  command: Command,
-): Promise<void> {
-  const applicable = { ...scenarioFlags, '--only': {}, '--quick': {}, '--members': {} };
-  requireOnly(command, applicable, 'scenarios');
-  return runChaos(names, options, chaosInvocationOf(command, names));
-}
-
-function isSelected({ parts }: Selection, part: string): boolean {
-  return parts?.includes(part) ?? true;
-}
-
-/** Returns the work of each part: its default, unless a flag gives a time or leaves it out. */
-function amountsOf(options: VerifyOptions, selection: Selection): Amounts {
-  const { seeds, simulationSeconds, requestSeconds, situationSeconds, seconds } = options;
-  const amountOf = <Part extends keyof Amounts>(part: Part, time: number | undefined) => {
-    if (!isSelected(selection, part)) return nothing;
-    return time === undefined ? defaultAmounts[part] : { seconds: time };
-  };
-  const isCounted = seeds !== undefined && isSelected(selection, 'simulation');
-  // Commands from before `explore` limit all generated requests with this time, and stay as short.
-  const isLimited = requestSeconds !== undefined && selection.parts?.includes(EXPLORE) !== true;
-  return {
-    cases: isSelected(selection, EXPLORE) ? (options.cases ?? (isLimited ? 0 : cases)) : 0,
-    simulation: isCounted ? { count: seeds } : amountOf('simulation', simulationSeconds),
-    requests: amountOf('requests', requestSeconds),
-    situations: amountOf('situations', situationSeconds),
-    workloads: amountOf('workloads', seconds),
-  };
+/** @throws Mistake if the run would do less than `--only` names. */
+function checkNames(only: readonly string[], preset: Preset): void {
+  const hasShortForm = (name: string): boolean => [...quickNames, ...scenarioNames].includes(name);
+  if (preset === 'quick' && !only.every(hasShortForm)) {
+    const message = `--quick has only these tests: ${quickNames.join(', ')}`;
+    throw new Mistake(message, (words) => words.filter((word) => word !== '--quick'));
+  }
+  for (const [part, tests] of Object.entries({
+    workloads: allWorkloadNames,
+    situations: situationNames,
+  })) {
+    const named = only.find((name) => tests.includes(name));
+    if (named !== undefined && only.includes(part))
+      throw new Mistake(`--only takes either all ${part} or single ones, such as ${named}`);
+  }
 }

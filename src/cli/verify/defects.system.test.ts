@@ -5,16 +5,14 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { nothing } from '../../../chaos';
+import { runSuite, workloadTests } from '../../../chaos/run/testing/parts';
 import { inParallel } from '../../../chaos/stage';
 import { describeSearch } from '../../../properties/setup/describeSearch';
 import { diagnose, type PropertyResult } from '../../../reports';
-import { ProgressLine } from '../../runtime/command/progress';
 import { defects, limitedStores } from '../../../chaos/testing/faultyStores/defects';
 import { expectedFindings } from '../../../chaos/testing/faultyStores/expectedFindings';
 import { FaultyStore } from '../../../chaos/testing/faultyStores/faultyStore';
 import type { NamedDefect } from '../../../chaos/testing/faultyStores/namedDefect';
-import { runVerify } from './verify';
 
 /** A search goes on to the next number of operations while it has too little evidence. */
 const operationCounts = [300, 1_500, 5_000];
@@ -28,25 +26,11 @@ async function verify(
 ): Promise<readonly PropertyResult[]> {
   const store = await FaultyStore.start(...members);
   try {
-    const { report } = await runVerify({
-      target: { kind: 'endpoints', urls: store.urls, isOwn: true },
-      amounts: {
-        simulation: nothing,
-        requests: nothing,
-        cases: 0,
-        situations: nothing,
-        workloads: { count },
-      },
-      hasTable: false,
-      workloads: [workload],
-      clients: 4,
-      seed: 'defects',
-      // Each run gets its own folder, because every run rewrites the folder's index page.
-      runsDirectory: join(runsDirectory, name),
-      invocation: { name: 'verify', operands: [], options: [] },
-      progress: new ProgressLine({ isTTY: false, write: () => undefined }),
-      signal: new AbortController().signal,
-    });
+    const report = await runSuite(
+      { tests: workloadTests([workload], count, 4) },
+      { target: { kind: 'endpoints', urls: store.urls, isOwn: true } },
+      { seed: 'defects', directory: mkdtempSync(join(runsDirectory, name)) },
+    );
     return report.properties;
   } finally {
     await store.close();

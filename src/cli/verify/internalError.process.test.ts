@@ -2,7 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { nothing, runScenarioList, workloads } from '../../../chaos';
+import { workloads } from '../../../chaos';
+import { runScenarioList, runSuite, workloadTests } from '../../../chaos/run/testing/parts';
 import { underFaults } from '../../../chaos/runners/underFaults';
 import { endpoints } from '../../../chaos/targets/endpoints';
 import { catalogue } from '../../../models/rules/catalogue';
@@ -10,9 +11,7 @@ import { overallVerdict } from '../../../reports';
 import { readHistory } from '../../history';
 import { runCheck } from '../commands/check';
 import { exitCodes } from '../../runtime/command/exitCodes';
-import { ProgressLine } from '../../runtime/command/progress';
 import { FaultyStore } from '../../../chaos/testing/faultyStores/faultyStore';
-import { runVerify } from './verify';
 
 let directory: string;
 let store: FaultyStore;
@@ -38,23 +37,11 @@ function expectInternalError(text = ''): void {
 }
 
 it('verify is inconclusive when the checker throws, and runs the next workload', async () => {
-  const { report } = await runVerify({
-    target: { kind: 'endpoints', urls: store.urls, isOwn: true },
-    amounts: {
-      simulation: nothing,
-      requests: nothing,
-      cases: 0,
-      situations: nothing,
-      workloads: { count: 20 },
-    },
-    workloads: ['txn', 'kv'],
-    clients: 2,
-    seed: 'internal',
-    runsDirectory: directory,
-    invocation: { name: 'verify', operands: [], options: [] },
-    progress: new ProgressLine({ isTTY: false, write: () => undefined }),
-    signal: new AbortController().signal,
-  });
+  const report = await runSuite(
+    { tests: workloadTests(['txn', 'kv'], 20, 2) },
+    { target: { kind: 'endpoints', urls: store.urls, isOwn: true } },
+    { seed: 'internal', directory },
+  );
   expect(overallVerdict(report.properties)).toBe('unknown');
   const inconclusive = report.properties.filter(({ verdict }) => verdict === 'unknown');
   expect(inconclusive.map(({ id }) => id)).toEqual(['txn/run', 'kv/run']);

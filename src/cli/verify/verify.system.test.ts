@@ -2,12 +2,17 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { defaultAmounts, nothing } from '../../../chaos';
+import { thisMachine } from '../../../chaos/machine';
+import { buildOf } from '../../../chaos/run/build';
+import { situationsTest } from '../../../chaos/run/kinds/situations';
+import { run } from '../../../chaos/run/run';
+import { select } from '../../../chaos/run/select';
+import { silence } from '../../../chaos/run/test';
+import { runSuite } from '../../../chaos/run/testing/parts';
+import { simulationCheck } from '../../simulator/sweep/simulationCheck';
 import { readHistory } from '../../history';
-import type { FinishedRun } from '../runWithReport';
-import { ProgressLine } from '../../runtime/command/progress';
+import { runWithReport, type FinishedRun } from '../runWithReport';
 import { parseTarget } from './target';
-import { runVerify } from './verify';
 import { childrenOf, commandLine } from '../../../chaos/targets/processTable';
 
 let runsDirectory: string;
@@ -16,26 +21,25 @@ let result: FinishedRun;
 /** Interrupts the run as soon as its clients are running under a fault. */
 async function interruptedRun(): Promise<FinishedRun> {
   const controller = new AbortController();
-  const write = (text: string): void => {
-    if (/register: working[^;]* operations, \w/.test(text)) controller.abort();
+  const { signal } = controller;
+  const update = (_: string, parts: readonly string[] = []): void => {
+    if (parts.some((text) => /register: working[^;]* operations, \w/.test(text)))
+      controller.abort();
   };
-  return runVerify({
-    target: parseTarget('reference'),
-    amounts: {
-      ...defaultAmounts,
-      simulation: { count: 1 },
-      requests: nothing,
-      cases: 0,
-      situations: nothing,
-    },
-    workloads: ['register'],
-    clients: 4,
-    seed: 'interrupted',
-    runsDirectory,
-    invocation: { name: 'verify', operands: [], options: [] },
-    progress: new ProgressLine({ isTTY: true, columns: 200, write }),
-    signal: controller.signal,
-  });
+  const [seed, profile] = ['interrupted', 'etcd'] as const;
+  const flags = { profile, only: ['simulation', 'register'], seeds: 1, clients: 4 };
+  const invocation = { name: 'verify', operands: [], options: [] };
+  const plan = { title: 'verify', target: 'reference', invocation, seed, runsDirectory, signal };
+  await using build = buildOf(parseTarget('reference'), signal);
+  return await runWithReport(plan, (directory, { command }) =>
+    run(select('full', flags, simulationCheck), {
+      build,
+      command,
+      settings: { seed, profile, directory, signal },
+      progress: { ...silence, update },
+      machine: thisMachine(),
+    }),
+  );
 }
 
 beforeAll(async () => {
@@ -94,20 +98,11 @@ describe('--target', () => {
 });
 
 it('a named situation that the profile leaves out makes the run inconclusive', async () => {
-  const { report } = await runVerify({
-    target: parseTarget('reference'),
-    amounts: { ...defaultAmounts, simulation: nothing, requests: nothing, cases: 0 },
-    hasTable: false,
-    profile: 'kubernetes',
-    situations: ['stored-leases'],
-    workloads: [],
-    clients: 4,
-    seed: 'named',
-    runsDirectory,
-    invocation: { name: 'verify', operands: [], options: [] },
-    progress: new ProgressLine({ isTTY: true, columns: 200, write: () => undefined }),
-    signal: new AbortController().signal,
-  });
+  const report = await runSuite(
+    { tests: [situationsTest(['stored-leases'])] },
+    { target: parseTarget('reference') },
+    { seed: 'named', profile: 'kubernetes', directory: runsDirectory },
+  );
   expect(report.properties.filter(({ verdict }) => verdict !== 'skipped')).toMatchObject([
     { verdict: 'unknown', reason: 'it is not in the profile kubernetes' },
   ]);

@@ -28,7 +28,7 @@ import type { FakeStore } from './fakeStore';
 const UNUSED = /^(?:calls|contention|tls|data|quota|limits|gateway|manyLeases|slowWatches|flags)$/;
 const features = featureNames.filter((name) => !UNUSED.test(name));
 const OF_PEERS = /^(?:partition|messages|damage|tampering|snapshot|leadership|membership|unsafe)/;
-const scope = {
+export const scope = {
   features: new Map([
     [1, features.filter((name) => !OF_PEERS.test(name))],
     [3, features],
@@ -39,7 +39,7 @@ const scope = {
 };
 /** Stories share these cases, because drawing them takes longer than the rest of a story. */
 const pool = fc.sample(plans(scope, false), { seed: 1, numRuns: 500 });
-const drawn = fc.noBias(fc.constantFrom(...pool));
+export const drawn = fc.noBias(fc.constantFrom(...pool));
 const CASES = 16;
 /** Budgets are times, so each run of a plan advances the clock of a breadth-first search. */
 const RUN_MS = 500;
@@ -96,6 +96,19 @@ export class Job {
   }
 }
 
+/** Returns as much of a stage as a search needs. */
+export function stageOf(seed: string): Stage {
+  const nothing = (): void => undefined;
+  return {
+    random: new Random(seed),
+    target: { description: { target: 'reference' } },
+    options: {},
+    notes: [],
+    progress: nothing,
+    faults: { countUnrecorded: nothing },
+  } as unknown as Stage;
+}
+
 async function searchOn(
   store: FakeStore,
   seed: string,
@@ -104,16 +117,6 @@ async function searchOn(
 ): ReturnType<typeof explore> {
   const { signal } = store.stop;
   const stopReason = (): string | undefined => (signal.reason as Error | undefined)?.message;
-  const nothing = (): void => undefined;
-  const stage = {
-    random: new Random(seed),
-    target: { description: { target: 'reference' } },
-    options: {},
-    notes: [],
-    progress: nothing,
-    faults: { countUnrecorded: nothing },
-  };
-
   // With the usual admission of cases, a story would depend on the load of this machine.
   const hasRoom = (count: number): boolean => count < 3;
   const opened = { scope, ground: store as unknown as Ground, directory, signal, stopReason };
@@ -125,12 +128,12 @@ async function searchOn(
   };
   performance.now = () => (turn ? store.runCount * RUN_MS : 0);
   try {
-    return await explore(
-      { ...opened, drawn, hasRoom },
-      stage as unknown as Stage,
-      { isShort: false, earlier, ...(turn && { turn }) },
-      { cases: CASES },
-    );
+    return await explore({ ...opened, drawn, hasRoom }, stageOf(seed), {
+      isShort: false,
+      earlier,
+      ...(turn && { turn }),
+      work: { cases: CASES },
+    });
   } finally {
     Reflect.deleteProperty(performance, 'now');
   }

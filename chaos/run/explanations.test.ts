@@ -9,7 +9,7 @@ import { planText } from '../plans/format/planFile';
 import { failureOfRow, signatureOfRow } from '../validate/results';
 import { rowsOf } from '../validate/rows';
 import { withExplanations } from './explanations';
-import { flawsIn } from './leads';
+import { flawsIn } from '../validate/leads';
 
 const row = rowsOf('etcd').find(({ title }) => title === 'range: keys_only')!;
 const wrong = { result: 'wrong', how: 'got values', wrongRow: row } as const;
@@ -56,17 +56,54 @@ it('a row that works explains nothing, and no search avoids its option', () => {
   expect([flawsIn(works), flawsIn(outcomes)]).toEqual([[], [OPTION]]);
 });
 
-it('an accepted row accepts its shrunk effects, except a new one that needs a fault', () => {
-  const plan = planText({ cluster: { members: 1 }, steps: [op.range('a')], isUnfinished: true });
-  const differsFrom = ['a stored plan'];
-  const report = reportOf(
-    failure('explore/shrunk', 'incomplete', OPTION, { differsFrom }),
-    failure('explore/long', 'incomplete', OPTION, { plan }),
-    failure('explore/new', 'incomplete', OPTION, { differsFrom, trigger: 'fault' }),
-  );
-  const known = [{ finding: signatureOfRow(row), reason: 'accepted', until: '2030-01-01' }];
-  const accepted = withKnown(report, known, '2027-01-01').properties.filter((one) => one.known);
-  expect(accepted.map(({ id }) => id)).toEqual([ofRow.id, 'explore/shrunk']);
+describe('an accepted row', () => {
+  const needing = (...trigger: string[]) => {
+    const shows = { signature: 'a', title: 'a', runs: 3, failures: 3, trigger };
+    return { plan: planText({ cluster: { members: 1 }, steps: [op.range('a')] }, shows) };
+  };
+  const isAccepted = (title: string, mark: string, details: object) => {
+    const own = rowsOf('etcd').find((one) => one.title === title)!;
+    const results = withExplanations(
+      [failure('explore/a', 'missed', mark, { category: 'api', ...details })],
+      new Map([[own, { ...wrong, wrongRow: own }]]),
+    );
+    const known = [{ finding: signatureOfRow(own), reason: 'accepted' }];
+    return (
+      withKnown(reportWith(...results), known, '2027-01-01').properties[0]!.known !== undefined
+    );
+  };
+  const LEASE = 'a key shows its lease';
+  const EVENT = 'a put event has the revisions, version and lease of its key';
+
+  it.each([
+    ['goes away without its option', row.title, OPTION, needing(OPTION)],
+    ['is in its field of a key', LEASE, 'wrong-lease:txn', {}],
+    ['is in its field of a response', 'status includes the leader', 'field:Status.leader', {}],
+  ])('covers a failure that %s', (_, title, mark, details) => {
+    expect(isAccepted(title, mark, details)).toBe(true);
+  });
+
+  it.each([
+    ['has its option, but was not tried without it', row.title, OPTION, {}],
+    ['remains without its option', row.title, OPTION, needing('restart')],
+    [
+      'needs its option, but is more severe',
+      row.title,
+      OPTION,
+      { ...needing(OPTION), category: 'reads' },
+    ],
+    [
+      'needs a fault, unlike the stored one',
+      row.title,
+      OPTION,
+      { ...needing(OPTION), differsFrom: ['b'], trigger: 'fault' },
+    ],
+    ['is in its field, but is more severe', LEASE, 'wrong-lease:txn', { category: 'locks' }],
+    ['is in another field', 'status includes the leader', 'field:Status.raftTerm', {}],
+    ['is only linked to it', EVENT, 'missed', {}],
+  ])('does not cover a failure that %s', (_, title, mark, details) => {
+    expect(isAccepted(title, mark, details)).toBe(false);
+  });
 });
 
 it('a row explains a situation about lost data only if the failure itself is no loss', () => {

@@ -3,6 +3,8 @@ import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 
 import type { TargetReport } from '../../reports';
+import { isInternalError } from '../../src/basics/internalError';
+import { UsageError } from '../../src/runtime/command/usageError';
 import { thisMachine } from '../machine';
 import type { ProfileName } from '../profile';
 import { Admission, SAMPLE_MS } from '../schedule/admission';
@@ -19,7 +21,7 @@ export function otherSide(side: Side): Side {
   return side === 'target' ? 'baseline' : 'target';
 }
 
-export interface Build extends Survey {
+export interface OpenedBuild extends Survey {
   readonly report: TargetReport;
   /** Returns a runner of plans that stops at this signal. It may run a variant of the build. */
   readonly groundUntil: (signal: AbortSignal, variant?: TargetChoice) => Ground;
@@ -32,7 +34,7 @@ export interface BuildOptions {
 }
 
 /** Starts a member to learn what plans may use. @throws the error that keeps it from starting. */
-export async function openBuild(choice: TargetChoice, options: BuildOptions): Promise<Build> {
+export async function openBuild(choice: TargetChoice, options: BuildOptions): Promise<OpenedBuild> {
   const { directory, signal } = options;
   // Every run on this build adds listeners to the signals.
   setMaxListeners(0, signal);
@@ -79,12 +81,27 @@ export async function openBuild(choice: TargetChoice, options: BuildOptions): Pr
   };
 }
 
+/** Returns a function that throws a `UsageError` for a baseline that does not start. */
+export function blameBaseline(signal: AbortSignal): (error: Error) => never {
+  return (error) => {
+    if (isInternalError(error) || signal.aborted) throw error;
+    throw new UsageError(`--baseline: ${error.message}`);
+  };
+}
+
 /** Starts work in the order of arrival, and runs as much at once as the machine has room for. */
 export class Turns {
-  private readonly admission = new Admission(thisMachine());
+  private readonly admission: Admission;
   private queue: Promise<void> = Promise.resolve();
   private runningCount = 0;
   private workEnd = new AbortController();
+
+  constructor(
+    machine = thisMachine(),
+    private readonly runningMax = Infinity,
+  ) {
+    this.admission = new Admission(machine);
+  }
 
   async take<T>(work: () => Promise<T>): Promise<T> {
     await (this.queue = this.queue.then(() => this.admit()));
@@ -97,7 +114,9 @@ export class Turns {
   }
 
   private async admit(): Promise<void> {
-    while (this.runningCount > 0 && !this.admission.admitsCase(this.runningCount)) {
+    const hasRoom = (count: number): boolean =>
+      count < this.runningMax && this.admission.admitsCase(count);
+    while (this.runningCount > 0 && !hasRoom(this.runningCount)) {
       this.workEnd = new AbortController();
       await pause(SAMPLE_MS, this.workEnd.signal);
     }

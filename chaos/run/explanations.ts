@@ -2,7 +2,8 @@
  * Links the failures that the parts of a run have found for one cause. Reports show them as one
  * finding, under its worst effect.
  *
- * Invariant: a row explains no crash, and a loss or an outage only if it lists that very kind.
+ * Invariant: a link is only probable, so it accepts nothing. An accepted row covers a failure only
+ * on the evidence that `covers` asks for.
  */
 import { findingKinds, type Finding } from '../../models';
 import { rankOf, type Category } from '../../models/check';
@@ -14,6 +15,7 @@ import { parsePlan } from '../plans/format/planFile';
 import { effectsOfRows } from '../validate/effects';
 import { API, signatureOfRow } from '../validate/results';
 import type { Outcomes } from '../validate/validate';
+import type { Row } from '../validate/rows';
 
 type Failure = PropertyResult & { readonly finding: Finding };
 
@@ -40,7 +42,29 @@ function withBlocker(result: PropertyResult, failures: readonly Failure[]): Prop
   return blocker ? { symptomOf: blocker.id, ...result } : result;
 }
 
-/** Returns the signature of the wrong row that explains a failure, preferably by an option. */
+/** Whether a failure is no worse than a row, and is in its field or needs its option. */
+function covers({ title, source, category }: Row, finding: Finding): boolean {
+  const { marks: [symptom = ''] = [], plan, differsFrom, trigger } = finding;
+  if (rankOf(finding.category) < rankOf(category)) return false;
+  // The triage has told such a failure apart from the stored form of the row's defect.
+  if (differsFrom !== undefined && trigger === 'fault') return false;
+  const conditions = plan === undefined ? [] : parsePlan(plan).shows?.trigger;
+  const needsOption = effectsOfRows[title]?.options?.some((one) => conditions?.includes(one));
+  return needsOption === true || isAboutField(symptom, source);
+}
+
+/** Compares a symptom such as `wrong-lease:range` with a source such as `KeyValue.lease`. */
+function isAboutField(symptom: string, source: string): boolean {
+  const name = source.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
+  const [, rpc, field] = /^(?:KeyValue|(\w+)Response)\.(\w+)$/.exec(name) ?? [];
+  if (field === undefined) return false;
+  return symptom === `field:${rpc}.${field}` || RegExp(`^wrong-${field}s?\\b`).test(symptom);
+}
+
+/**
+ * Returns the signature of the wrong row that explains a failure, preferably by an option. A row
+ * explains a loss or an outage only if it lists that very kind.
+ */
 function rowFor(failure: Failure, outcomes: Outcomes): string | undefined {
   const { kind, marks = [], category } = failure.finding;
   const own = [kind, checkIdOf(failure), ...marks];
@@ -111,12 +135,12 @@ export function withExplanations(
         rows.get(one) === finding.signature &&
         placeOf(one) === 'requests',
     );
-    // An accepted row accepts its effects, unless a second defect could be among them.
-    const needsMore = finding.differsFrom !== undefined && finding.trigger === 'fault';
-    const row = isUnshrunk(finding) || needsMore ? undefined : rows.get(result);
+    const covering = [...outcomes].flatMap(([row, { result: verdict }]) =>
+      verdict === 'wrong' && rows.has(result) && covers(row, finding) ? signatureOfRow(row) : [],
+    );
     const aliases = [
       ...(finding.aliases ?? []),
-      ...(row ? [row] : []),
+      ...covering,
       ...former.flatMap((one) => ownNames(one.finding)),
     ];
     return {

@@ -8,7 +8,8 @@ import { Random } from '../random';
 import { stubCluster } from '../stage/testing';
 import { TargetError, type Cluster, type RunningCluster } from '../target';
 import { scenarios } from '../suite';
-import { runScenarioList, lowMemoryWarning } from './runScenarios';
+import { runScenarioList } from '../run/testing/parts';
+import { lowMemoryWarning } from './runScenario';
 import { scenarioOf } from './scenario';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-play-'));
@@ -34,6 +35,7 @@ function target(name: string): { readonly cluster: Cluster; readonly starts: () 
 async function runByName(cluster: Cluster, ...names: readonly string[]) {
   const results = await runScenarioList({
     scenarios: byName(...names),
+    kind: cluster.description.target as 'etcd' | 'endpoints',
     seed: 'x',
     directory: DIRECTORY,
     seconds: 1,
@@ -46,7 +48,7 @@ async function runByName(cluster: Cluster, ...names: readonly string[]) {
   );
 }
 
-it('runScenarioList starts no cluster for a scenario whose faults are unsupported', async () => {
+it('a run starts no cluster for a scenario whose faults are unsupported', async () => {
   const { cluster, starts } = target('etcd');
   const [line, ...others] = await runByName(cluster, 'kill');
   expect(line).toMatch(/^kill skipped: skipped, because /);
@@ -54,7 +56,7 @@ it('runScenarioList starts no cluster for a scenario whose faults are unsupporte
   expect(starts()).toBe(0);
 });
 
-it('runScenarioList connects to unresponsive endpoints only once for all scenarios', async () => {
+it('a run connects to unresponsive endpoints only once for all scenarios', async () => {
   const { cluster, starts } = target('endpoints');
   const lines = await runByName(cluster, 'lag', 'leases', 'maintenance', 'memory', 'watchers');
   expect(starts()).toBe(1);
@@ -105,7 +107,7 @@ it('lowMemoryWarning warns when a local etcd may need more memory than is free',
   expect(warningFor('reference', 4)).toBeUndefined();
 });
 
-it('runScenarioList adds the low-memory warning to a run that stopped early', async () => {
+it('a run adds the low-memory warning to a run that stopped early', async () => {
   const memorySpy = jest.spyOn(process, 'availableMemory').mockReturnValue(2 ** 30);
   const results = await runScenarioList({
     scenarios: byName('memory'),

@@ -3,8 +3,8 @@
  * otherwise be met in a long plan, cost minutes of shrinking, and end the plans that meet it later.
  */
 import type { Sequence } from '../plans/draw/sequences';
-import { effectsOfRows } from '../validate/effects';
-import type { Outcomes } from '../validate/validate';
+import { effectsOfRows } from './effects';
+import type { Outcomes } from './validate';
 
 /** Returns the requests of the wrong rows. `requests` runs them first, and has little to shrink. */
 export function sequencesIn(outcomes: Outcomes): readonly Sequence[] {

@@ -1,0 +1,289 @@
+/**
+ * Searches the target, and asks the baseline only about what has failed. The baseline gets a search
+ * of its own in the time that is left, which finds the defects that the target has fixed.
+ */
+import { setMaxListeners } from 'node:events';
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { writeReports, type PropertyResult, type RunReport } from '../../reports';
+import { defectsListedFor, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import { groupBy } from '../../src/basics/lists';
+import { isInternalError } from '../../src/basics/internalError';
+import { readPlan } from '../plans/format/planFile';
+import { BASELINE_SECONDS_MIN, stageShares, type TimeLeft } from '../run/budget';
+import type { Build } from '../run/build';
+import { collect } from '../run/collect';
+import type { Suite } from '../run/select';
+import {
+  hasVerdict,
+  runTests,
+  type Repeatable,
+  type SessionOptions,
+  type Tested,
+} from '../run/test';
+import { OutOfTime } from '../stage/errors';
+import { withoutUsers } from '../targets/makeTarget';
+import { lostFeatures, undrawnOn } from './lostFeatures';
+import { blameBaseline, otherSide, type OpenedBuild, type Pair, type Side } from './openBuild';
+import { rerunner, type Rerun } from './reruns';
+import { compareResponses, type ComparedResponses } from './responses';
+import { comparedWithItself, notComparedResult, withComparison } from './results';
+import { sequentialPlans } from './sequentialPlans';
+import { needsTrial, Trials } from './trials';
+
+export interface Baseline {
+  readonly build: Build;
+  /** Set if it is the accepted build of a nightly job: how the target differs from it. */
+  readonly sinceAccepted?: readonly string[] | undefined;
+  readonly failsOnChange: boolean;
+}
+
+/** Returns the results of a report, with those marked that known.yaml accepts. */
+export type Accept = (
+  report: Pick<RunReport, 'properties' | 'target'>,
+) => readonly PropertyResult[];
+
+interface ComparisonOptions {
+  readonly suite: Suite;
+  /** The session that the target would have without a baseline. */
+  readonly session: SessionOptions;
+  readonly baseline: Baseline;
+  readonly timeLeft: TimeLeft;
+  readonly accept: Accept;
+}
+
+export interface Comparison extends AsyncDisposable {
+  /** Returns the session in which the tests of the target must now run. */
+  begin(): SessionOptions;
+  decide(report: RunReport, tested: readonly Tested[]): RunReport | Promise<RunReport>;
+}
+
+/** @throws UsageError if the baseline does not start. */
+export async function openComparison(options: ComparisonOptions): Promise<Comparison> {
+  const { session, baseline } = options;
+  const { profile, signal, directory, earlier } = session.settings;
+  const scratch = join(directory, 'trials');
+  const nothingToEnd = { [Symbol.asyncDispose]: () => Promise.resolve() };
+  if (baseline.sinceAccepted?.length === 0) {
+    const settings = { ...session.settings, earlier: { ...earlier!, isUnchanged: true } };
+    return { ...nothingToEnd, begin: () => ({ ...session, settings }), decide: comparedWithItself };
+  }
+  const builds = { target: session.build, baseline: baseline.build };
+  const open = (side: Side) =>
+    builds[side].open({ profile, signal, directory: join(scratch, side) });
+  try {
+    const target = await open('target').catch((error: Error) => {
+      if (isInternalError(error)) throw error;
+    });
+    // The usual run says best why the target does not start. Nothing excuses its failures.
+    if (target === undefined)
+      return {
+        ...nothingToEnd,
+        begin: () => session,
+        decide: (report) => ({ ...report, properties: [...report.properties, notComparedResult] }),
+      };
+    const opened = { target, baseline: await open('baseline').catch(blameBaseline(signal)) };
+    return new TwoBuilds(options, builds, opened, scratch);
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}
+
+class TwoBuilds implements Comparison {
+  /** Ends the trials and the comparison of responses, which run beside the tests. */
+  private readonly stopping = new AbortController();
+  private readonly signal: AbortSignal;
+  private readonly rerun: Rerun;
+  private readonly trials: Trials;
+  private readonly lost: Pick<Tested, 'checks' | 'results'>;
+  private responses: Promise<ComparedResponses> | undefined;
+  /** While tests run, the status line is theirs. */
+  private isTesting = true;
+
+  constructor(
+    private readonly options: ComparisonOptions,
+    private readonly builds: Pair<Build>,
+    private readonly opened: Pair<OpenedBuild>,
+    private readonly scratch: string,
+  ) {
+    const { settings, progress, machine } = options.session;
+    const signal = (this.signal = AbortSignal.any([settings.signal, this.stopping.signal]));
+    // Every waiting request adds listeners to this signal.
+    setMaxListeners(0, signal);
+    const seconds = options.timeLeft(stageShares.trials);
+    if (seconds !== undefined)
+      setTimeout(() => this.stopping.abort(new OutOfTime()), seconds * 1_000).unref();
+    this.lost = options.suite.comparesFeatures ? lostFeatures(opened) : { results: [] };
+    this.rerun = rerunner(builds, { ...settings, signal, directory: scratch }, machine);
+    this.trials = new Trials({
+      builds: opened,
+      rerun: this.rerun,
+      signal,
+      machine,
+      timeLeft: options.timeLeft,
+      onRegression: (title) => progress.line(`REGRESSION: ${title}`),
+      onProgress: this.onProgress,
+    });
+  }
+
+  begin(): SessionOptions {
+    const { suite, session, timeLeft } = this.options;
+    const { comparedPlans: plans, hasLongTests } = suite;
+    const { seed, directory } = session.settings;
+    const lastStartMs = performance.now() + (timeLeft(stageShares.responses) ?? Infinity) * 1_000;
+    this.responses = compareResponses({
+      builds: this.opened,
+      plans:
+        typeof plans === 'string' ? [readPlan(plans)] : sequentialPlans(this.opened, seed, plans),
+      directory: join(directory, 'responses'),
+      signal: this.signal,
+      onProgress: this.onProgress,
+      hasTime: () => performance.now() < lastStartMs,
+      onChange: (field) => session.progress.line(`CHANGED: ${field}`),
+    });
+    // `decide` reports the error.
+    this.responses.catch(() => undefined);
+    void this.beginTrials('target', this.lost.results);
+    return {
+      ...this.sessionOf('target', session.settings),
+      deadlineSeconds: timeLeft(stageShares[hasLongTests ? 'longTests' : 'target']),
+    };
+  }
+
+  async decide(report: RunReport, tested: readonly Tested[]): Promise<RunReport> {
+    const { trials, lost, opened } = this;
+    const { accept, baseline, suite, timeLeft } = this.options;
+    this.isTesting = false;
+    const properties = [
+      ...report.properties,
+      ...accept({ ...report, properties: lost.checks ?? [] }),
+    ];
+    const target = markedAs(
+      properties,
+      [...tested, lost].flatMap(({ results }) => results),
+    );
+    // The verdict depends only on the failures that are not accepted, so they come first.
+    const [unrun, responses] = await Promise.all([
+      this.runOnlyByBaseline(target),
+      this.responses!,
+      trials.decide({ target: target.filter(needsTrial), baseline: [] }),
+    ]);
+    // A deadline would leave the accepted ones no time after the baseline's search.
+    if (timeLeft() !== undefined && !suite.hasLongTests) trials.begin('target', target);
+    const decided = await trials.decide({ target, baseline: await this.searchBaseline(report) });
+    return withComparison(
+      { ...report, properties: [...properties, ...trials.missedByTarget] },
+      {
+        ...baseline,
+        target: opened.baseline.report,
+        responses,
+        trials: decided,
+        onlyOnBaseline: [...undrawnOn(opened), ...unrun],
+      },
+    );
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.stopping.abort();
+    await Promise.allSettled([this.responses!, this.trials.settled()]);
+    rmSync(this.scratch, { recursive: true, force: true });
+  }
+
+  private readonly onProgress = (text: string): void => {
+    if (!this.isTesting) this.options.session.progress.update(text);
+  };
+
+  private sessionOf(side: Side, settings: SessionOptions['settings']): SessionOptions {
+    const { suite, session, baseline } = this.options;
+    const other = this.builds[otherSide(side)];
+    const { scope, fixedFlags = [], report } = this.opened[otherSide(side)];
+    const otherBuild = {
+      side: otherSide(side),
+      choice: withoutUsers(other.choice),
+      scope,
+      fixedFlags,
+      isAccepted: side === 'target' && baseline.sinceAccepted !== undefined,
+      // A defect with a saved plan is left to the trials, which can run that plan.
+      listed: defectsListedFor(report).flatMap(({ id }) => (savedPlansOf(id).length > 0 ? [] : id)),
+    };
+    const earlier = { plans: [], ...settings.earlier, otherBuild };
+    return {
+      ...session,
+      build: this.builds[side],
+      other,
+      settings: { ...settings, earlier },
+      // Long tests measure time and memory, so nothing runs beside them.
+      announce: (_, results) => suite.hasLongTests || this.beginTrials(side, results),
+    };
+  }
+
+  private beginTrials(side: Side, results: readonly Repeatable[]): Promise<unknown> {
+    const marked = this.options.accept({ properties: results, target: this.opened[side].report });
+    this.trials.begin(side, markedAs(marked, results).filter(needsTrial));
+    return this.trials.settled();
+  }
+
+  /** Returns the tests that the target has skipped as a whole, and that the baseline can run. */
+  private async runOnlyByBaseline(results: readonly Repeatable[]): Promise<readonly string[]> {
+    const skipped = [...groupBy(results, ({ test }) => test.name).values()].filter((same) =>
+      same.every(({ verdict }) => verdict === 'skipped'),
+    );
+    const describe = async ([first]: readonly Repeatable[]): Promise<readonly string[]> => {
+      const { test, reason } = first!;
+      const hasRun = (await this.rerun('baseline', test, 0)).some(hasVerdict);
+      return hasRun ? [`${test.name} (${reason})`] : [];
+    };
+    return (await Promise.all(skipped.map(describe))).flat();
+  }
+
+  private async searchBaseline({ command }: RunReport): Promise<readonly Repeatable[]> {
+    const {
+      suite,
+      session: { settings, progress },
+      timeLeft,
+      accept,
+    } = this.options;
+    const deadlineSeconds = timeLeft(stageShares.baseline);
+    if (this.signal.aborted || (deadlineSeconds ?? Infinity) < BASELINE_SECONDS_MIN) return [];
+    progress.line('Searching the baseline for defects that were fixed.');
+    const startedAt = new Date().toISOString();
+    const directory = join(settings.directory, 'baseline');
+    mkdirSync(directory, { recursive: true });
+    const session: SessionOptions = {
+      // The target's run has reported which of the stored plans are fixed.
+      ...this.sessionOf('baseline', {
+        ...settings,
+        directory,
+        earlier: undefined,
+        onTarget: undefined,
+      }),
+      deadlineSeconds,
+      progress: {
+        update: (text, parts) => progress.update(`baseline: ${text}`, parts),
+        line: (text) => progress.line(`baseline: ${text}`),
+      },
+    };
+    this.isTesting = true;
+    const tested = await runTests(suite, session);
+    this.isTesting = false;
+    const report = collect(suite, tested, session);
+    writeReports({ ...report, command, startedAt, seed: settings.seed }, directory);
+    const marked = accept({ ...report, target: this.opened.baseline.report });
+    return markedAs(
+      marked,
+      tested.flatMap(({ results }) => results),
+    );
+  }
+}
+
+/** A report renames and merges results, so its marks come back to them by their signatures. */
+function markedAs(
+  marked: readonly PropertyResult[],
+  results: readonly Repeatable[],
+): readonly Repeatable[] {
+  const open = marked.filter(needsTrial).map(({ finding }) => finding!.signature);
+  return results.map((one) =>
+    one.finding && !open.includes(one.finding.signature) ? { ...one, known: 'accepted' } : one,
+  );
+}

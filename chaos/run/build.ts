@@ -1,0 +1,94 @@
+/** A build of a store. It is the runner's only way to a cluster, so a fake can replace it. */
+import type { CheckResult } from '../../reports';
+import { API_SERVER_TEST_NAME, apiServerTest } from '../apiserver/apiServerTest';
+import { openBuild, type BuildOptions, type OpenedBuild } from '../baseline/openBuild';
+import { faultsFor } from '../faults/faults';
+import type { ChaosOptions, ChaosResult } from '../options';
+import { runScenario, type ScenarioOptions, type ScenarioRun } from '../runners/runScenario';
+import type { Scenario } from '../runners/scenario';
+import type { runSituation } from '../runners/situationRun';
+import { describeChaosProgress, runChaos, runUnderFaults } from '../runners/underFaults';
+import { Workers } from '../runners/workers';
+import type { Slot } from '../schedule/job';
+import { checkRequests, type RequestsOptions } from '../searches/requests/requests';
+import { hasTag, type MakeCluster } from '../stage';
+import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
+import { validateFully, type Validated, type ValidateOptions } from '../validate/validate';
+import { workloads } from '../workloads';
+
+export interface WorkloadOptions extends Omit<ChaosOptions, 'target' | 'workload' | 'faults'> {
+  /** Default 3. */
+  readonly memberCount?: number | undefined;
+  /** The path of `kube-apiserver`, for the workload of that name. */
+  readonly apiserver?: string | undefined;
+  readonly clients: number;
+  readonly isolatesPastReads: boolean;
+  readonly onTarget: ValidateOptions['onTarget'];
+  readonly report: Slot['report'];
+}
+
+export interface Build extends AsyncDisposable {
+  readonly choice: TargetChoice;
+  /** Describes a cluster, to learn what it can do. */
+  readonly makeCluster: MakeCluster;
+  /** Prepares the build for running plans. @throws the error that keeps it from starting. */
+  open(options: BuildOptions): Promise<OpenedBuild>;
+  table(options: Omit<ValidateOptions, 'cluster'> & BuildOptions): Promise<Validated>;
+  requests(options: RequestsOptions): Promise<readonly CheckResult[]>;
+  workload(name: string, options: WorkloadOptions): Promise<ChaosResult>;
+  scenario(scenario: Scenario, options: Omit<ScenarioOptions, 'makeCluster'>): Promise<ScenarioRun>;
+  readonly situation: typeof runSituation;
+}
+
+export function buildOf(choice: TargetChoice, signal: AbortSignal): Build {
+  // Only workloads and scripted scenarios log in. The other tests manage users themselves.
+  const plain = withoutUsers(choice);
+  const makerOf =
+    (target: TargetChoice): MakeCluster =>
+    (directory, cluster) =>
+      makeTarget(target, directory, cluster, signal);
+  const makeCluster = makerOf(plain);
+  const workers = new Workers(choice);
+  return {
+    choice,
+    makeCluster,
+    open: (options) => openBuild(choice, options),
+    table: async (options) =>
+      validateFully({
+        ...options,
+        cluster: await makeCluster(options.directory, { memberCount: 1 }),
+      }),
+    requests: (options) => checkRequests({ ...options, target: plain }),
+    workload: (name, options) => runWorkload(makerOf(choice), name, options),
+    scenario: (scenario, options) => {
+      const target = hasTag(scenario.tests[0]!, 'search') ? plain : choice;
+      return runScenario(scenario, { ...options, choice: target, makeCluster: makerOf(target) });
+    },
+    situation: workers.runSituation,
+    [Symbol.asyncDispose]: () => workers[Symbol.asyncDispose](),
+  };
+}
+
+async function runWorkload(
+  makeCluster: MakeCluster,
+  name: string,
+  { memberCount = 3, apiserver, isolatesPastReads, report, ...options }: WorkloadOptions,
+): Promise<ChaosResult> {
+  const { directory, operations, seconds = 0 } = options;
+  const target = await makeCluster(directory, { upgraded: 0, memberCount });
+  const work = { ...options, faults: faultsFor(target) };
+  if (name === API_SERVER_TEST_NAME) {
+    const test = apiServerTest({ ...work, seconds, binary: apiserver! });
+    return runUnderFaults(test, target, { ...work, seconds, onProgress: report });
+  }
+  return runChaos({
+    ...work,
+    target,
+    workload: workloads[name]!({ isolatesPastReads }),
+    onProgress: (state) =>
+      report(
+        `${name}: ${describeChaosProgress(state)}`,
+        operations ? state.operations / operations : state.seconds / seconds,
+      ),
+  });
+}

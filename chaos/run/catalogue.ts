@@ -1,0 +1,56 @@
+/** Every test that `verify` and `chaos` can run, with its name and its usual amount of work. */
+import { API_SERVER_TEST_NAME } from '../apiserver/apiServerTest';
+import { faults } from '../faults/faults';
+import { chaosDefaults, OPERATIONS_MIN } from '../options';
+import { profiles, type ProfileName } from '../profile';
+import { scenarioOf, type Scenario } from '../runners/scenario';
+import { underFaults } from '../runners/underFaults';
+import { CASES_DEFAULT, EXPLORE } from '../searches/explore/explore';
+import { scenarios, situations } from '../suite';
+import { quickMemory } from '../suite/resources/memory';
+import { quickLag } from '../suite/snapshots/lag';
+import { API } from '../validate/results';
+import { workloadNames, workloads } from '../workloads';
+import { REQUESTS, SIMULATION } from './kinds/searches';
+import { SITUATIONS } from './kinds/situations';
+import { WORKLOADS } from './kinds/workloads';
+
+export const partNames = [SIMULATION, API, EXPLORE, REQUESTS, SITUATIONS, WORKLOADS];
+export const allWorkloadNames = [...workloadNames, API_SERVER_TEST_NAME];
+export const situationNames = situations.map(({ name }) => name);
+export const scenarioNames = scenarios.map(({ name }) => name);
+/** The tests of a full run of `verify`. */
+export const verifyNames = [...partNames, ...allWorkloadNames, ...situationNames];
+/** The tests of `verify --quick`, in the order in which they start. */
+export const quickNames = [API, REQUESTS, EXPLORE, 'kill', 'memory', 'lag'];
+export const testNames = [...new Set([...verifyNames, ...scenarioNames])];
+
+/** The work is the same on every machine, and for every store. `operations` is for a workload. */
+export const usualWork = { seeds: 25, cases: CASES_DEFAULT, sequences: 100, operations: 3_000 };
+/** The fixed requests, which find most crashes, cost more than these drawn ones. */
+export const quickWork = { cases: 5, sequences: 15 };
+/** The time that the timed scenarios share if there is no deadline. */
+export const TIMED_MINUTES = 5;
+
+/** The three core scenarios, each with a small and fixed amount of work. */
+export function quickScenarios(
+  profile: ProfileName,
+  clients: number = chaosDefaults.clients,
+): readonly Scenario[] {
+  const kill = scenarioOf({
+    name: 'kill',
+    promise: 'The history is linearizable, and no acknowledged write is lost when members die',
+    needs: [],
+    clusterOptions: { upgraded: 0, partitions: false },
+    seconds: 15,
+    tags: ['kubernetes', 'anySize'],
+    run: (stage) =>
+      underFaults(stage, {
+        workload: workloads[profiles[profile].workloads[0]]!(),
+        faults: [faults.kill('leader'), faults.kill('follower'), faults.kill('all')],
+        operations: OPERATIONS_MIN,
+        clients,
+      }),
+  });
+  return [kill, quickLag, quickMemory];
+}

@@ -1,0 +1,103 @@
+/** The one runner of `verify`, `chaos` and `replay`. */
+import { join } from 'node:path';
+
+import { withKnown, type KnownFailure, type RunReport, type TargetReport } from '../../reports';
+import type { Replay } from '../../reports/changes';
+import { checkIdOf } from '../../reports/checkNames';
+import { listedDefectOf, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import { openComparison, type Accept, type Baseline } from '../baseline/comparison';
+import { announcer } from '../schedule/announcer';
+import { startClock } from './budget';
+import { collect } from './collect';
+import { situationsTest } from './kinds/situations';
+import type { Suite } from './select';
+import { hasVerdict, runTests, silence, type SessionOptions, type Tested } from './test';
+
+export interface RunOptions extends Omit<SessionOptions, 'other' | 'announce' | 'runsScripts'> {
+  /** The command that repeats the run. */
+  readonly command: string;
+  readonly baseline?: Baseline | undefined;
+  /** The entries of known.yaml, if the run has that file. */
+  readonly known?: readonly KnownFailure[] | undefined;
+}
+
+/** @throws the error that keeps the store from being tested, or the baseline from starting. */
+export async function run(suite: Suite, options: RunOptions): Promise<RunReport> {
+  const { baseline, known, command, progress } = options;
+  const timeLeft = startClock(options.deadlineSeconds);
+  const { session, seen } = observed(options);
+  const accept: Accept = (report) => {
+    const target =
+      report.target.version === undefined ? (seen.store ?? report.target) : report.target;
+    const today = new Date().toISOString().slice(0, 10);
+    return withKnown({ ...report, target, notes: [] }, known ?? [], today).properties;
+  };
+
+  // Open both builds, so that each failure can be tried on the baseline as soon as it shows.
+  await using comparison =
+    baseline && (await openComparison({ suite, session, baseline, timeLeft, accept }));
+  // Schedule the tests, and then the saved plans of the listed defects that could excuse a failure.
+  const tested = await runTests(suite, comparison?.begin() ?? session);
+  const late = { ...session, deadlineSeconds: timeLeft() };
+  const fixes = known && seen.store ? await provenFixes(tested, seen.store, late) : [];
+  // Collect their outcomes, and mark what known.yaml accepts.
+  progress.update('writing the report');
+  const collected = withReplays(collect(suite, [...tested, ...fixes], session), seen.replays);
+  const report = { ...collected, command, properties: accept(collected) };
+  // Compare: the baseline excuses a failure only if it is shown to be no better.
+  return (await comparison?.decide(report, tested)) ?? report;
+}
+
+/** Returns the session of the target, and what its tests say beside their outcomes. */
+function observed(options: RunOptions) {
+  const { settings, progress, known, baseline } = options;
+  const seen: { store?: TargetReport; replays: Replay[] } = { replays: [] };
+  const session: SessionOptions = {
+    ...options,
+    announce: announcer(progress.line),
+    runsScripts: known === undefined && baseline === undefined,
+    settings: {
+      ...settings,
+      earlier: { plans: [], ...settings.earlier, onReplays: (all) => seen.replays.push(...all) },
+      onTarget: (target) => {
+        if (target.version !== undefined) seen.store ??= target;
+        settings.onTarget?.(target);
+      },
+    },
+  };
+  return { session, seen };
+}
+
+/** Returns the passes of the saved plans of each listed defect that a failure only resembles. */
+async function provenFixes(
+  tested: readonly Tested[],
+  store: TargetReport,
+  { build, machine, settings, deadlineSeconds }: SessionOptions,
+): Promise<readonly Tested[]> {
+  const results = tested.flatMap((one) => one.results);
+  const decided = results.filter(hasVerdict).map(checkIdOf);
+  const ids = results.flatMap(
+    (one) => (one.finding && listedDefectOf(checkIdOf(one), one.finding, store)) ?? [],
+  );
+  const tests = [...new Set(ids)]
+    .map(savedPlansOf)
+    .filter((names) => names.length > 0 && !names.some((name) => decided.includes(name)))
+    .map((names) => situationsTest(names));
+  const own = { ...settings, directory: join(settings.directory, 'listed') };
+  const all = await runTests(
+    { tests },
+    { build, machine, deadlineSeconds, settings: own, progress: silence },
+  );
+  return all.filter((one) => one.results.every(({ verdict }) => verdict === 'ok'));
+}
+
+/** Adds what became of the stored plans. Another test may show a defect whose plan passes. */
+function withReplays(report: RunReport, replays: readonly Replay[]): RunReport {
+  const seen = report.properties.map(({ finding }) => finding?.signature);
+  const checked = replays.map(({ reason, ...replay }): Replay =>
+    seen.includes(replay.signature)
+      ? { ...replay, outcome: 'present' }
+      : { ...replay, ...(reason && { reason }) },
+  );
+  return replays.length === 0 ? report : { ...report, replays: checked };
+}

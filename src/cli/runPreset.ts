@@ -1,0 +1,115 @@
+/** Runs the tests that the flags of `verify`, `chaos` or `replay` select, and prints the result. */
+import { TargetError, type TargetChoice } from '../../chaos';
+import { thisMachine } from '../../chaos/machine';
+import { runWithCoverage } from '../../chaos/reach/reach';
+import { buildOf } from '../../chaos/run/build';
+import { titleOf } from '../../chaos/run/collect';
+import { run } from '../../chaos/run/run';
+import { select, type Preset, type Selectors } from '../../chaos/run/select';
+import type { Progress } from '../../chaos/run/test';
+import type { CliInvocation, RunReport } from '../../reports';
+import type { Shard } from '../basics/shard';
+import { startTask } from '../runtime/command/interrupt';
+import { kubernetesCheck } from '../simulator/sweep/kubernetesCheck';
+import { simulationCheck } from '../simulator/sweep/simulationCheck';
+import { changesSince } from './acceptedBuild';
+import { baselineFromOptions, type baselineFlags, type diffFlag } from './baselineOptions';
+import type { OptionsOf } from './flags';
+import { finishRun, planOf, type RunOptions } from './runOutput';
+import { runWithReport } from './runWithReport';
+import { checkBinaries } from './verify/binaryCheck';
+import { checkMemberCount } from './verify/memberOptions';
+import { targetFromOptions, type TargetOptions } from './verify/targetOptions';
+
+type PresetOptions = Selectors &
+  TargetOptions &
+  RunOptions &
+  OptionsOf<typeof baselineFlags & typeof diffFlag> & {
+    readonly members?: number;
+    readonly shard?: Shard;
+    readonly strict?: true;
+  };
+
+/** All that a run starts or measures. The stories put fakes here. */
+export const surroundings = { buildOf, checkBinaries, machine: thisMachine };
+
+export async function runPreset(
+  preset: Preset,
+  options: PresetOptions,
+  invocation: CliInvocation,
+): Promise<void> {
+  const { profile, members: memberCount, shard, diff, known } = options;
+  using task = startTask();
+  const { print, signal } = task;
+  const progress: Progress = {
+    update: (...status) => task.progress.update(...status),
+    line: print,
+  };
+  const baseline = baselineFromOptions(options);
+  const wanted = targetFromOptions(options, print);
+  checkMemberCount(wanted, memberCount);
+  const suite = select(
+    preset,
+    options,
+    profile === 'kubernetes' ? kubernetesCheck : simulationCheck,
+  );
+  const plan = {
+    ...planOf(options, invocation, task),
+    title: titleOf(suite, wanted.kind),
+    target: wanted.kind,
+    shard,
+    checkTargets: () => surroundings.checkBinaries(wanted, baseline?.target, task),
+  };
+  const finished = await runWithReport(plan, async (directory, { command, onTarget }) => {
+    const { seed, earlier, deadlineSeconds } = plan;
+    const note = preset === 'chaos' && (await fallbackNote(wanted, options, directory, signal));
+    if (note) print(note);
+    const runtime = note ? ({ runtime: 'process' } as const) : {};
+    const runOn = async (target: TargetChoice): Promise<RunReport> => {
+      await using build = surroundings.buildOf({ ...target, ...runtime }, signal);
+      await using other =
+        baseline && surroundings.buildOf({ ...baseline.target, ...runtime }, signal);
+      const sinceAccepted = baseline?.isAccepted
+        ? changesSince(baseline.target, target)
+        : undefined;
+      return await run(suite, {
+        build,
+        baseline: baseline && { ...baseline, build: other!, sinceAccepted },
+        settings: { seed, profile, memberCount, directory, signal, earlier, onTarget },
+        known: known?.entries,
+        machine: surroundings.machine(),
+        command,
+        deadlineSeconds,
+        progress,
+      });
+    };
+    const report = await (diff
+      ? runWithCoverage({ target: wanted, diff, directory }, runOn)
+      : runOn(wanted));
+    if (!note) return report;
+    return {
+      ...report,
+      notes: [note, ...report.notes],
+      caveat: 'on processes instead of containers',
+    };
+  });
+  finishRun(finished, options, task);
+}
+
+/** Says why processes replace the containers, if they do. @throws if the target is unavailable. */
+async function fallbackNote(
+  choice: TargetChoice,
+  { strict }: PresetOptions,
+  directory: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  await using build = surroundings.buildOf(choice, signal);
+  try {
+    await build.makeCluster(directory, {});
+    return undefined;
+  } catch (error) {
+    const isContainer = 'runtime' in choice && choice.runtime === 'container';
+    if (!(error instanceof TargetError) || !isContainer || strict) throw error;
+    return `using processes instead of containers: ${error.message}`;
+  }
+}
