@@ -1,0 +1,141 @@
+/** Runs the CI templates on fake builds. docs/benchmarks.md has the rates of drawn stories. */
+import { Random } from '../../chaos/random';
+import { findingKinds, findingOf } from '../../models';
+import { fixedDefects, type FakeDefect } from './testing/stories/templates/defects';
+import { allExcuses } from './testing/stories/templates/excuses';
+import { FakeBuild } from './testing/stories/templates/fakeBuild';
+import { tell, type Story } from './testing/stories/templates/story';
+import { Workplace } from './testing/stories/templates/workplace';
+
+const all: readonly FakeDefect[] = [
+  ...fixedDefects,
+  { name: 'wrong deletes', planted: { trigger: ['delete'], symptoms: ['wrong'] } },
+  { name: 'panic', planted: { trigger: ['delete'], symptoms: ['panic'] } },
+  { name: 'nothing' },
+];
+const named = (name: string): FakeDefect => all.find((one) => one.name === name)!;
+
+/** The first defect is the one that may change, and both builds always have the second. */
+function storyOf(changed: string, old: string, more: Partial<Story> = {}): Story {
+  const usual = { template: 'pull request', change: 'none', accepted: 'nothing' } as const;
+  const defects = [{ ...named(changed) }, named(old)];
+  return { ...usual, minutes: 10, slowness: 1, oldRates: [1], defects, ...more };
+}
+
+const stall = { from: 9, length: 1 };
+const green: Readonly<Record<string, Story>> = {
+  'it follows from an excused failure': storyOf('nothing', 'lost writes'),
+  'an earlier night has reported it': storyOf('nothing', 'lost writes', {
+    template: 'unchanged nights',
+  }),
+  'the build is unchanged': storyOf('nothing', 'missed events', { template: 'unchanged nights' }),
+  'it is a rare race that is listed': storyOf('listed race', 'nothing', { change: 'once' }),
+  'it is rare, and like a failure of both builds': storyOf('other missed events', 'missed events', {
+    change: 'once',
+    minutes: 20,
+  }),
+  'a search found it in both builds': storyOf('nothing', 'wrong deletes', { template: 'night' }),
+  'its plan fails on both builds': storyOf('nothing', 'saved situation'),
+  'its row fails on both builds': storyOf('nothing', 'row of events'),
+  'its test fails on both builds': storyOf('nothing', 'coded situation'),
+  'it is accepted, and listed as new': storyOf('listed race', 'nothing', {
+    change: 'new',
+    accepted: 'the table',
+  }),
+  'its check is accepted': storyOf('nothing', 'missed events', { accepted: 'a check' }),
+  'torn transactions are accepted': storyOf('nothing', 'unordered transactions', {
+    accepted: 'torn transactions',
+  }),
+  'the requests of its row are accepted': storyOf('nothing', 'row of an option', {
+    accepted: 'a request',
+  }),
+  'a listed defect is accepted': storyOf('nothing', 'listed race', { accepted: 'the table' }),
+  'an accepted row covers it': storyOf('nothing', 'row of an option', { accepted: 'a run' }),
+  'it repeats a stored plan': storyOf('nothing', 'wrong deletes', { accepted: 'a run' }),
+  'its panic is accepted': storyOf('nothing', 'panic', { accepted: 'a run' }),
+  'its signature is accepted': storyOf('nothing', 'missed events', { accepted: 'a run' }),
+  'the timeout of a plan did not recur': storyOf('nothing', 'nothing', { stall }),
+  'the timeout of a situation did not recur': storyOf('nothing', 'nothing', { stall }),
+};
+
+it.each(allExcuses)('a run that saw a failure is green if %s', async (excuse) => {
+  const { code, excuses } = await tell(green[excuse]!, 1);
+  expect([code, excuses]).toEqual([0, expect.arrayContaining([excuse])]);
+  expect(allExcuses).toEqual(expect.arrayContaining([...excuses]));
+});
+
+it.each([
+  ['missed events', 'row of events', { accepted: 'the table' }],
+  ['missed events', 'other missed events', {}],
+  ['other missed events', 'missed events', { template: 'night' }],
+  ['wrong deletes', 'row of an option', { accepted: 'a run' }],
+  ['row of events', 'row of an option', {}],
+  ['saved situation', 'lost writes', {}],
+  ['listed race', 'nothing', {}],
+] as const)('new %s fail the run, beside the old %s and with %j', async (changed, old, more) => {
+  expect((await tell(storyOf(changed, old, { ...more, change: 'new' }), 1)).code).toBe(1);
+});
+
+it('a failure that never recurs, and that nothing explains, is not decided', async () => {
+  expect((await tell(storyOf('coded situation', 'nothing', { change: 'once' }), 1)).code).toBe(2);
+});
+
+describe('a run of single tests', () => {
+  const buildWith = (...rates: [FakeDefect, number | string][]) =>
+    new FakeBuild(new Map(rates), { slowness: 1 }, new Random('single'));
+  const BUILDS = 'verify etcd:branch/etcd --baseline etcd:base/etcd --seed 1';
+
+  it("fails for a regression that only the baseline's own search has met", async () => {
+    using place = new Workplace();
+    const defect = named('missed events');
+    const builds = [buildWith([defect, '.'.padEnd(99, 'x')]), buildWith([defect, 'x'])] as const;
+    expect(await place.crucible(`${BUILDS} --only kv`, ...builds)).toBe(1);
+    expect(place.result().baseline!.findings).toMatchObject([{ outcome: 'regression' }]);
+  });
+
+  it('lists a fix', async () => {
+    using place = new Workplace();
+    const old = buildWith([named('missed events'), 1]);
+    expect(await place.crucible(`${BUILDS} --only kv`, buildWith(), old)).toBe(0);
+    expect(place.result().baseline!.findings).toMatchObject([{ outcome: 'fixed' }]);
+  });
+
+  it('says what it could run only on the baseline', async () => {
+    using place = new Workplace();
+    const [target, baseline] = [buildWith(), buildWith()];
+    target.features = target.features.filter((name) => name !== 'quota');
+    target.skipped.add('stored-leases').add('stored-peer-urls');
+    baseline.skipped.add('stored-peer-urls');
+    expect(await place.crucible(`${BUILDS} --only situations`, target, baseline)).toBe(0);
+    expect(place.result().baseline!.onlyOnBaseline).toEqual([
+      'generated cases with quota',
+      expect.stringMatching(/^stored-leases .*lacks a flag/),
+    ]);
+    expect(place.output).toContain('Could run only on the baseline');
+  });
+
+  describe.each([
+    ['fails', 1, 0, 0],
+    ['passes', 0, 1, 2],
+  ])('with a listed defect whose saved plan %s', (_, rate, ofKnown, ofBaseline) => {
+    const finding = findingOf(findingKinds.diverged, {
+      observed: 'a',
+      traits: ['response of roleGet', 'grantPermission'],
+    });
+    const alike = { name: 'alike', tests: ['kv'], check: 'generated-cases', finding };
+    const saved = { name: 'saved', tests: ['permissions-that-change'], finding };
+
+    it(`exits with ${ofKnown} if that defect is accepted`, async () => {
+      using place = new Workplace();
+      place.write('known.yaml', '- etcd-io/etcd#21845');
+      const build = buildWith([alike, 1], [saved, rate]);
+      expect(await place.crucible('verify etcd --only kv --known known.yaml', build)).toBe(ofKnown);
+    });
+
+    it(`exits with ${ofBaseline} if only the target shows it, and only once`, async () => {
+      using place = new Workplace();
+      const builds = [buildWith([alike, 'x']), buildWith([alike, 0], [saved, rate])] as const;
+      expect(await place.crucible(`${BUILDS} --only kv`, ...builds)).toBe(ofBaseline);
+    });
+  });
+});

@@ -1,0 +1,29 @@
+/**
+ * Runs the CI templates on pairs of fake builds, and prints their exit codes by the truth:
+ *
+ *   node -r esbuild-register src/cli/testing/stories/templates/main.ts [COUNT] [FIRST_SEED]
+ *
+ * With a count of 1, it prints the story and the output of its run.
+ */
+import { addTo } from '../../../../basics/lists';
+import { allExcuses } from './excuses';
+import { drawStory, tell } from './story';
+
+const EXAMPLES_MAX = 12;
+
+async function main(count = 2_000, firstSeed = 1): Promise<void> {
+  const seeds = new Map<string, number[]>(allExcuses.map((name) => [`green, as ${name}`, []]));
+  for (let seed = firstSeed; seed < firstSeed + count; seed++) {
+    const story = drawStory(seed);
+    const { code, truth, excuses, output } = await tell(story, seed);
+    const defects = story.defects.map(({ name, planted }) => [name, planted?.symptoms].join());
+    if (count === 1) console.log(JSON.stringify({ ...story, defects }), `\n${output}`);
+    addTo(seeds, `${truth}: exit code ${code}`, seed);
+    for (const name of excuses) addTo(seeds, `green, as ${name}`, seed);
+  }
+  for (const [name, all] of [...seeds].sort())
+    if (count > 1 || all.length > 0)
+      console.log(`${name}: ${all.length} (${all.slice(0, EXAMPLES_MAX).join(' ')})`);
+}
+
+void main(...process.argv.slice(2).map(Number));
