@@ -213,10 +213,10 @@ const misnamedConstants: readonly (readonly [RegExp, string])[] = [
   [/^const (?:KIB|MIB|GIB) =/, 'import it from src/basics/sizes'],
 ];
 
-/** Files that may create clients: the one for all runs, the login check, and the cleanup. */
+/** Files that may create clients: the login check, the one for all runs, and the cleanup. */
 const clientCreators = [
-  'chaos/storeClient.ts',
   'chaos/targets/endpoints.ts',
+  'chaos/targets/storeClient.ts',
   'chaos/targets/storeInUse/footprint.ts',
 ];
 

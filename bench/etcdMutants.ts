@@ -23,7 +23,7 @@ import type { Plan } from '../chaos/plans/format/plan';
 import { isSelfExplaining, type Symptom } from '../chaos/plans/format/symptoms';
 import type { Failure } from '../chaos/plans/run/failure';
 import type { Ground } from '../chaos/plans/run/ground';
-import { Random } from '../chaos/random';
+import { Random } from '../chaos/stage/random';
 import { CASES_DEFAULT } from '../chaos/searches/explore/explore';
 import { groupBy } from '../src/basics/lists';
 import { GroupTests, type Trial } from './etcdMutants/groupTests';

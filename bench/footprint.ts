@@ -12,8 +12,8 @@
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { RunningCluster } from '../chaos/target';
-import { waitFor } from '../chaos/wait';
+import type { RunningCluster } from '../chaos/targets/target';
+import { waitFor } from '../chaos/waits/wait';
 import { anonymousBytes } from './memory/store';
 import { createObjects } from './server/creations';
 import { median } from './server/figures';

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { needsMinutes, situations } from '../chaos';
-import { describeEnvironment } from '../chaos/report';
+import { describeEnvironment } from '../chaos/run/report';
 import type { PropertyResult } from '../reports';
 import type { StoredResult } from '../reports/writers/json';
 import {

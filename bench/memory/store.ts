@@ -1,6 +1,6 @@
 /** A store under measurement: its processes, a client of its leader, and its memory use. */
 import { readFileSync } from 'node:fs';
-import type { RunningCluster } from '../../chaos/target';
+import type { RunningCluster } from '../../chaos/targets/target';
 import { etcdProcess } from '../../chaos/targets/etcdProcess';
 import { referenceProcess } from '../../chaos/targets/referenceProcess';
 import { EtcdClient } from '../../src/client';

@@ -4,7 +4,7 @@
  * another build, with Node.js flags, or with environment variables.
  */
 import { readFileSync } from 'node:fs';
-import type { RunningCluster } from '../../chaos/target';
+import type { RunningCluster } from '../../chaos/targets/target';
 import { etcdProcess } from '../../chaos/targets/etcdProcess';
 import { referenceProcess } from '../../chaos/targets/referenceProcess';
 

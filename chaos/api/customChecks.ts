@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { checkerRuntime, modelCheckResult } from '../checks/linearizable';
 import { ruleCheckResult } from '../checks/ruleCheckResult';
 import { ruleCheckResults } from '../checks/rules';
-import { chaosDefaults } from '../options';
+import { chaosDefaults } from '../runners/options';
 import type { Stage } from '../stage';
 import {
   builtInModelLike,

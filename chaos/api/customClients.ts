@@ -6,12 +6,12 @@
  */
 import { checkExercised } from '../checks/exercised';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
-import { ResponsiveTime } from '../clock';
-import { chaosDefaults } from '../options';
+import { ResponsiveTime } from '../waits/clock';
+import { chaosDefaults } from '../runners/options';
 import { Undecided, type Stage } from '../stage';
 import { disablingCrash } from '../stage/liveness';
 import { memberAddressOf } from '../targets/customStore';
-import { pause, WaitTimeout, withTimeout } from '../wait';
+import { pause, WaitTimeout, withTimeout } from '../waits/wait';
 import { defineCheck, findingKinds, findingOf, findLostWrites } from '../../models';
 import {
   countDuringFaults,
@@ -29,8 +29,8 @@ import {
 } from '../../src/history';
 import { wrapClient, type WrappedMethods } from '../../src/history/wrapClient';
 import { Refused } from '../../src/property/methods';
-import type { Address } from '../addresses';
-import { checkOptions } from '../checkOptions';
+import type { Address } from '../targets/addresses';
+import { checkOptions } from '../targets/checkOptions';
 import { checkAgainstModel, metaOf, registered } from './customChecks';
 import { awaitProgress } from './evidence';
 import type { ClientsOptions, OwnWorkload, Turn } from './ownWorkload';

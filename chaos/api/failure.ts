@@ -2,9 +2,9 @@
 import { inspect, stripVTControlCharacters, types } from 'node:util';
 
 import { crashFinding, crashOf } from '../checks/crash';
-import { relocated, reportOf } from '../report';
+import { relocated, reportOf } from '../run/report';
 import { MemberCrash, type Stage } from '../stage';
-import { membersAndHelpers } from '../target';
+import { membersAndHelpers } from '../targets/target';
 import { withoutSecrets } from '../../src/runtime/secrets';
 import { fileTail } from '../targets/memberProcess';
 import { defineCheck, findingOf } from '../../models';

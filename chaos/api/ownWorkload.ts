@@ -1,8 +1,8 @@
 /** How a user describes clients of any protocol. */
 import type { Model } from '../../models';
 import type { WrappedMethods } from '../../src/history/wrapClient';
-import type { Address } from '../addresses';
-import type { Random } from '../random';
+import type { Address } from '../targets/addresses';
+import type { Random } from '../stage/random';
 
 export interface ClientsOptions {
   /** Number of concurrent clients. Default 10. */

@@ -10,9 +10,9 @@ import { kv } from '../../models';
 import { KIB } from '../../src/basics/sizes';
 import { shortened } from '../../src/basics/words';
 import { PAGE_BYTES } from '../../src/disk/changes';
-import type { Address } from '../addresses';
-import { checkOptions } from '../checkOptions';
-import type { Random } from '../random';
+import type { Address } from '../targets/addresses';
+import { checkOptions } from '../targets/checkOptions';
+import type { Random } from '../stage/random';
 import type { OwnWorkload } from './ownWorkload';
 
 export interface StorageOptions {

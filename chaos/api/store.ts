@@ -1,8 +1,8 @@
 /** Options that select the store under test, and the target built from them. */
 import { dirname, resolve } from 'node:path';
 
-import type { MemberInfo } from '../addresses';
-import type { Cluster } from '../target';
+import type { MemberInfo } from '../targets/addresses';
+import type { Cluster } from '../targets/target';
 import {
   clusterFileNamed,
   clusterFromFile,
@@ -23,7 +23,7 @@ import {
   type PortLayout,
 } from '../targets/setupSchema';
 import { withUsers, type UserAccess } from '../targets/users';
-import { checkOptions, type Schema } from '../checkOptions';
+import { checkOptions, type Schema } from '../targets/checkOptions';
 import {
   noteCredentials,
   noteInheritedCredentials,

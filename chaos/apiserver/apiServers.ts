@@ -11,14 +11,14 @@ import { join } from 'node:path';
 
 import { programOutput } from '../../src/runtime/runProgram';
 import type { Stage } from '../stage';
-import { TargetError, type UnexpectedExit } from '../target';
+import { TargetError, type UnexpectedExit } from '../targets/target';
 import { makeCertificates } from '../targets/certificates';
 import { describeExit } from '../targets/exitReason';
 import { freePorts } from '../targets/freePorts';
 import { MemberProcess } from '../targets/memberProcess';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { ROOTED_KEY } from '../targets/storeInUse/footprint';
-import { waitFor, WaitTimeout } from '../wait';
+import { waitFor, WaitTimeout } from '../waits/wait';
 import { ApiClient, type ApiAccess } from './apiClient';
 import { programEnvironment } from '../targets/programEnvironment';
 

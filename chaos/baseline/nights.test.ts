@@ -9,7 +9,7 @@ import type { Trial } from '../../reports/changes';
 import { writeJson } from '../../reports/writers/json';
 import { crashFinding } from '../checks/crash';
 import { noRuns } from '../plans/triage/rates';
-import { emptyReport } from '../report';
+import { emptyReport } from '../run/report';
 import { withComparison } from './results';
 
 const lost = findingOf(findingKinds.lost, { observed: 'gone' });

@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import type { TargetReport } from '../../reports';
 import { isInternalError } from '../../src/basics/internalError';
 import { UsageError } from '../../src/runtime/command/usageError';
-import { thisMachine } from '../machine';
-import type { ProfileName } from '../profile';
+import { thisMachine } from '../waits/machine';
+import type { ProfileName } from '../workloads/profile';
 import { Admission, SAMPLE_MS } from '../schedule/admission';
 import { runTest, type MakeCluster } from '../stage';
 import { Ground } from '../plans/run/ground';
 import { survey, type Survey } from '../plans/draw/survey';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
-import { pause, settleAll } from '../wait';
+import { pause, settleAll } from '../waits/wait';
 
 export type Side = 'target' | 'baseline';
 export type Pair<T> = Readonly<Record<Side, T>>;

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { PropertyResult } from '../../reports';
-import type { Machine } from '../machine';
+import type { Machine } from '../waits/machine';
 import type { Build } from '../run/build';
 import { runTests, silence, type Settings, type Test } from '../run/test';
 import { Turns, type Pair, type Side } from './openBuild';

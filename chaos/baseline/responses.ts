@@ -3,13 +3,13 @@ import { join } from 'node:path';
 
 import type { Crash } from '../../models';
 import type { ResponseChange } from '../../reports/changes';
-import { usableCores } from '../machine';
+import { usableCores } from '../waits/machine';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import type { Plan } from '../plans/format/plan';
 import { planText, writePlan } from '../plans/format/planFile';
 import type { Ground } from '../plans/run/ground';
 import { shrinkPlan } from '../plans/shrink/shrinkPlan';
-import { beside } from '../quiet';
+import { beside } from '../waits/quiet';
 import { allSettled, type OpenedBuild, type Pair, type Side } from './openBuild';
 import { differencesOf, type Difference } from './differences';
 import { record, type Recording } from './recording';

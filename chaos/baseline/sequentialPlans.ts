@@ -4,7 +4,7 @@ import { ROOT_ROLE } from '../../models/etcd/permissions';
 import { rangeOfAllKeys } from '../../models/oracle/requests';
 import { MIB } from '../../src/basics/sizes';
 import { op } from '../../src/history';
-import { Random } from '../random';
+import { Random } from '../stage/random';
 import { closingSteps } from '../plans/draw/closing';
 import { plansOf } from '../plans/draw/drawPlan';
 import type { FeatureName } from '../plans/draw/features';

@@ -7,7 +7,7 @@ import { failed, type PropertyResult } from '../../reports';
 import type { Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
 import { isRefuted, listedDefectOf, savedPlansOf } from '../../reports/diagnosis/listedDefects';
-import type { Machine } from '../machine';
+import type { Machine } from '../waits/machine';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
 import type { Recurrence } from '../plans/triage/confirmation';

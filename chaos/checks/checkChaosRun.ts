@@ -20,8 +20,8 @@ import { checkRejections } from './rejected';
 import { missingCapabilities, type Fault } from '../faults/fault';
 import type { NemesisResult } from '../faults/nemesis';
 import type { FinalPhaseResult } from './readBack/finalPhase';
-import { chaosDefaults, type ChaosOptions } from '../options';
-import type { Cluster, UnexpectedExit } from '../target';
+import { chaosDefaults, type ChaosOptions } from '../runners/options';
+import type { Cluster, UnexpectedExit } from '../targets/target';
 import { ruleCheckResults } from './rules';
 
 /** Data collected while the cluster ran. It is checked after the cluster has stopped. */

@@ -10,7 +10,7 @@ import {
 } from '../../models';
 import { reasonPatternsOf } from '../../reports/diagnosis/upstream';
 import { withoutSecrets } from '../../src/runtime/secrets';
-import type { RunningCluster, UnexpectedExit } from '../target';
+import type { RunningCluster, UnexpectedExit } from '../targets/target';
 import { lastLine, panicOf, SURVIVAL } from '../targets/exitReason';
 
 /** Returns the unexpected exits of a cluster, followed by the panics that members survived. */

@@ -12,7 +12,7 @@ import {
   type CheckResult,
 } from '../../reports';
 import type { NemesisResult } from '../faults/nemesis';
-import type { RunningCluster, UnexpectedExit } from '../target';
+import type { RunningCluster, UnexpectedExit } from '../targets/target';
 import { crashExcerpt } from '../targets/exitReason';
 import { crashFinding, crashOf } from './crash';
 import type { FinalPhaseResult, MemberFinalState } from './readBack/finalPhase';

@@ -3,7 +3,7 @@ import type { WatchResponse } from '../../src/api';
 import { KIB, MIB } from '../../src/basics/sizes';
 import type { EtcdClient, WatchInit } from '../../src/client';
 import type { Stage } from '../stage';
-import { storeClient } from '../storeClient';
+import { storeClient } from '../targets/storeClient';
 import { Background } from '../stage/background';
 
 export interface ComparisonLoad {

@@ -3,7 +3,7 @@ import { median } from '../../models/memory';
 import { bytesText, memoryOf, partNames, type MemoryParts, type Scrape } from '../../src/advice';
 import { metricsUrl } from '../../src/client';
 import { scrapeMetrics } from '../stage/gauges/scrapeMetrics';
-import type { RunningCluster } from '../target';
+import type { RunningCluster } from '../targets/target';
 
 /** Bytes per memory component, averaged over the members. */
 export type PartSizes = Readonly<Record<keyof MemoryParts, number>>;

@@ -1,9 +1,9 @@
 /** Admin operations as faults: member replacement, compaction, defragmentation, leader transfer. */
 import type { EtcdClient, RequestOutcome } from '../../src/client';
 import type { Ok } from '../../src/client/outcome';
-import { clientOf, storeClient } from '../storeClient';
-import { isTargetError, TargetError, type RunningCluster } from '../target';
-import { waitFor } from '../wait';
+import { clientOf, storeClient } from '../targets/storeClient';
+import { isTargetError, TargetError, type RunningCluster } from '../targets/target';
+import { waitFor } from '../waits/wait';
 import { defineFault, each, faultsIn, type Aim, type Fault } from './fault';
 
 const COLOUR = '#7d8c3a';

@@ -2,7 +2,7 @@
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { checkOptions } from '../checkOptions';
+import { checkOptions } from '../targets/checkOptions';
 import {
   diskModels,
   everything,
@@ -17,10 +17,10 @@ import {
   type FileCall,
   type FileCallKind,
   type MessageKind,
-} from '../intercepted';
-import { Random } from '../random';
-import { TargetError, type RunningCluster } from '../target';
-import { pause, waitFor } from '../wait';
+} from '../targets/intercepted';
+import { Random } from '../stage/random';
+import { TargetError, type RunningCluster } from '../targets/target';
+import { pause, waitFor } from '../waits/wait';
 import { wipeAndRejoin } from './adminFaults';
 import { defineFault, describeAim, forEachMember, type Aim, type Fault } from './fault';
 import {

@@ -3,7 +3,7 @@
  * behind a proxy. Members may reject requests or even exit meanwhile, but every response must be
  * correct and complete: the worst outcome is a truncated list without an error.
  */
-import type { RunningCluster } from '../target';
+import type { RunningCluster } from '../targets/target';
 import type { UnitAction } from '../targets/memberUnit';
 import { defineFault, untilAllFollowOneLeader, type Fault } from './fault';
 import { inOrder, healCompanions, startStopped } from './healing';

@@ -1,5 +1,5 @@
 /** Disk faults. Only a power failure tests durability, since unsynced writes survive a kill. */
-import { checkOptions } from '../checkOptions';
+import { checkOptions } from '../targets/checkOptions';
 import {
   diskModels,
   drawLosses,

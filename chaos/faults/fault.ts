@@ -2,8 +2,8 @@
  * A fault bundles its required capabilities, how to inject and heal it, how to verify recovery, and
  * its chart style. Its targets are resolved at injection time, when the leader is known.
  */
-import type { Random } from '../random';
-import { waitForService } from '../service';
+import type { Random } from '../stage/random';
+import { waitForService } from '../waits/service';
 import {
   allNames,
   membersAndHelpers,
@@ -11,10 +11,10 @@ import {
   type Capability,
   type MemberState,
   type RunningCluster,
-} from '../target';
+} from '../targets/target';
 import { describeExit, whyExited } from '../targets/exitReason';
 import { endOfLog } from '../targets/memberProcess';
-import { WaitTimeout, type WaitOptions } from '../wait';
+import { WaitTimeout, type WaitOptions } from '../waits/wait';
 
 /**
  * Which members a fault targets: `minority` is just under half, `majority` just over half. Helpers

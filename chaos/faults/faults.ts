@@ -1,5 +1,5 @@
 /** The registry of built-in faults: `faults.kill('leader')`, `faults.partition('minority')`. */
-import type { Cluster } from '../target';
+import type { Cluster } from '../targets/target';
 import * as admin from './adminFaults';
 import * as aimed from './aimedFaults';
 import * as companion from './companionFaults';

@@ -10,9 +10,9 @@ import {
   type Loss,
   type Unsynced,
 } from '../../src/disk/crashState';
-import type { FileCall, FileCallHandler } from '../intercepted';
-import { allNames, TargetError, type Capability, type RunningCluster } from '../target';
-import { pause } from '../wait';
+import type { FileCall, FileCallHandler } from '../targets/intercepted';
+import { allNames, TargetError, type Capability, type RunningCluster } from '../targets/target';
+import { pause } from '../waits/wait';
 import { forEachMember, membersInState } from './fault';
 
 /** What can happen at a call, with the capabilities that it needs. */

@@ -1,5 +1,5 @@
 /** The steps that undo each kind of fault. They do nothing to unaffected members. */
-import { allNames, type Capability, type RunningCluster } from '../target';
+import { allNames, type Capability, type RunningCluster } from '../targets/target';
 import { each, forEachMember, membersInState, type FaultStep } from './fault';
 
 /** Restores all links of the cluster, whether cut, slow or lossy. */

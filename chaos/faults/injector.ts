@@ -1,9 +1,9 @@
 /** Injects and heals faults for the nemesis and for tests, records each phase, and counts them. */
-import { MachineBusy } from '../clock';
+import { MachineBusy } from '../waits/clock';
 import type { HistoryRecorder } from '../../src/history';
-import { chaosDefaults } from '../options';
-import type { Random } from '../random';
-import type { RunningCluster } from '../target';
+import { chaosDefaults } from '../runners/options';
+import type { Random } from '../stage/random';
+import type { RunningCluster } from '../targets/target';
 import type { Fault, HealedOptions } from './fault';
 
 export interface InjectorOptions {

@@ -1,6 +1,6 @@
 /** Disturbs the Raft messages of some kinds, or kills a member right after one. */
-import type { MessageKind, RaftMessage } from '../intercepted';
-import type { RunningCluster } from '../target';
+import type { MessageKind, RaftMessage } from '../targets/intercepted';
+import type { RunningCluster } from '../targets/target';
 import { membersInState } from './fault';
 
 export const messageActions = ['hold', 'drop', 'repeat', 'killSender', 'killReceiver'] as const;

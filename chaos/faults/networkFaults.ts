@@ -2,8 +2,8 @@
  * Network faults between members: partitions of various shapes, and slow or lossy links. Clients
  * can still reach every member, so stale responses can be detected.
  */
-import { allNames, type Capability, type LinkShape, type RunningCluster } from '../target';
-import { pollUntil } from '../wait';
+import { allNames, type Capability, type LinkShape, type RunningCluster } from '../targets/target';
+import { pollUntil } from '../waits/wait';
 import { defineFault, describeAim, each, faultsIn, type Aim, type Fault } from './fault';
 import { healLinks } from './healing';
 

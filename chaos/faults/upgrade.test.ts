@@ -1,8 +1,8 @@
 /** Tests that upgrade plans take only steps that etcd allows and end on the planned version. */
 import fc from 'fast-check';
 
-import { Random } from '../random';
-import type { RunningCluster } from '../target';
+import { Random } from '../stage/random';
+import type { RunningCluster } from '../targets/target';
 import { RunningVersions } from '../targets/runningVersions';
 import type { Fault } from './fault';
 import { interleave, planUpgrade, remainingSteps } from './upgrade';

@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { getOrInsert } from '../../models/lookups';
-import type { Cluster, RunningCluster } from '../target';
+import type { Cluster, RunningCluster } from '../targets/target';
 import { afterStart, withOverrides } from '../targets/clusterStart';
 import { GoCounters } from './goCounters';
 

@@ -4,7 +4,7 @@
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 
-import { TargetError } from '../target';
+import { TargetError } from '../targets/target';
 
 const MAGIC = 0xed0cdaed;
 const FORMAT_VERSION = 2;

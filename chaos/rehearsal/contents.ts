@@ -10,8 +10,8 @@ import { KVService } from '../../src/api';
 import { counted } from '../../src/basics/words';
 import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../src/client';
 import type { RequestOutcome } from '../../src/client/outcome';
-import { TargetError } from '../target';
-import { waitFor, WaitTimeout } from '../wait';
+import { TargetError } from '../targets/target';
+import { waitFor, WaitTimeout } from '../waits/wait';
 
 /** Keys in the first range page. Later pages are larger: some versions scan all keys per page. */
 const PAGE_KEYS_FIRST = 500;

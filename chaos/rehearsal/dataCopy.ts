@@ -4,7 +4,7 @@ import { constants, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { bytesText } from '../../src/advice';
-import { TargetError } from '../target';
+import { TargetError } from '../targets/target';
 import { VarintReader } from '../targets/messages/frames';
 import { readMetadata, type RecordedMember, type EtcdMetadata } from './records';
 

@@ -1,6 +1,6 @@
 /** Plans an upgrade rehearsal and collects its warnings before any member is started. */
 import { isBefore } from '../../src/advice';
-import { TargetError } from '../target';
+import { TargetError } from '../targets/target';
 import {
   numbersOf,
   versionOf,

@@ -3,8 +3,8 @@ import { closeSync, mkdirSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { counted } from '../../src/basics/words';
-import { clientOf } from '../storeClient';
-import { TargetError, type RunningCluster } from '../target';
+import { clientOf } from '../targets/storeClient';
+import { TargetError, type RunningCluster } from '../targets/target';
 import { etcdProcess } from '../targets/etcdProcess';
 import { restoreFailure } from './startFailure';
 import { planFor, type PlannedUpgrade, type RehearsalPlan } from './plan';

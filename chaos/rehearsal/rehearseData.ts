@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 
-import { TargetError } from '../target';
+import { TargetError } from '../targets/target';
 import { nodeArgs } from '../targets/reaper';
 import { copyData, type DataCopy } from './dataCopy';
 import { planForData, planUpgrades, type RehearsalPlan } from './plan';

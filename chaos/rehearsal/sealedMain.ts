@@ -5,7 +5,7 @@
 import { rmSync } from 'node:fs';
 
 import { counted } from '../../src/basics/words';
-import { TargetError } from '../target';
+import { TargetError } from '../targets/target';
 import { versionsOfUnits } from '../targets/runningVersions';
 import { CopiedMembers } from './copiedMembers';
 import type { SealedMessage, SealedWork } from './rehearseData';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 
 import { bareHost } from '../../src/basics/hosts';
 import { runProgramSync } from '../../src/runtime/runProgram';
-import { TargetError } from '../target';
+import { TargetError } from '../targets/target';
 
 /** PATH inside the isolated namespace. It adds sbin, where `ip` is, for non-root users. */
 export const NAMESPACE_PATH = `${process.env['PATH']}:/usr/sbin:/sbin`;

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 
-import { TargetError } from '../target';
+import { TargetError } from '../targets/target';
 
 const CHECKSUM_BYTES = 32;
 /** The database consists of whole blocks of this size. */

@@ -4,9 +4,9 @@ import { noteInheritedCredentials, withoutSecrets } from '../../src/runtime/secr
 import { unmaskedTail } from '../targets/logFiles';
 
 import { untilAllFollowOneLeader } from '../faults/fault';
-import { TargetError, type RunningCluster, type UnexpectedExit } from '../target';
+import { TargetError, type RunningCluster, type UnexpectedExit } from '../targets/target';
 import { exitReason } from '../targets/exitReason';
-import { waitFor, WaitTimeout } from '../wait';
+import { waitFor, WaitTimeout } from '../waits/wait';
 
 const LINES_FIRST = 2;
 const LINES_LAST = 6;

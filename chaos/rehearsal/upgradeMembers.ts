@@ -3,8 +3,8 @@ import { statSync } from 'node:fs';
 
 import type { EtcdClient } from '../../src/client';
 import { SteadyWriter } from '../workloads/clients/steadyWriter';
-import { clientOf } from '../storeClient';
-import type { MemberVersions, RunningCluster } from '../target';
+import { clientOf } from '../targets/storeClient';
+import type { MemberVersions, RunningCluster } from '../targets/target';
 import {
   contentsOf,
   differences,

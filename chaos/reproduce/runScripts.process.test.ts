@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { failed } from '../../reports';
-import { emptyReport } from '../report';
+import { emptyReport } from '../run/report';
 import { Scheduler } from '../schedule/scheduler';
 import { EarlyScripts, withScriptRuns } from './runScripts';
 

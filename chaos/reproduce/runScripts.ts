@@ -9,7 +9,7 @@ import { Scheduler, type SchedulerOptions } from '../schedule/scheduler';
 import { PortReservation } from '../targets/freePorts';
 import { fileTail, MemberProcess } from '../targets/memberProcess';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
-import { pause } from '../wait';
+import { pause } from '../waits/wait';
 import { scriptInputs } from './variables';
 
 const LIMIT_MS = 120_000;

@@ -3,7 +3,7 @@ import type { CheckResult } from '../../reports';
 import { API_SERVER_TEST_NAME, apiServerTest } from '../apiserver/apiServerTest';
 import { openBuild, type BuildOptions, type OpenedBuild } from '../baseline/openBuild';
 import { faultsFor } from '../faults/faults';
-import type { ChaosOptions, ChaosResult } from '../options';
+import type { ChaosOptions, ChaosResult } from '../runners/options';
 import { runScenario, type ScenarioOptions, type ScenarioRun } from '../runners/runScenario';
 import type { Scenario } from '../runners/scenario';
 import type { runSituation } from '../runners/situationRun';

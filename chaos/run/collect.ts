@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import type { PropertyResult, RunReport } from '../../reports';
 import { firstResult } from '../../src/basics/lists';
-import { emptyReport, reportOf } from '../report';
+import { emptyReport, reportOf } from './report';
 import { withExplanations } from './explanations';
 import { fullRunNote, stepNotes } from './quickNotes';
 import type { Suite } from './select';

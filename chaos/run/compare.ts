@@ -14,7 +14,7 @@ import {
   noRuns,
   withRun,
 } from '../plans/triage/rates';
-import { settleAll } from '../wait';
+import { settleAll } from '../waits/wait';
 
 export type Role = 'own' | 'other';
 export type Tallies = Readonly<Record<Role, Tally>>;

@@ -6,9 +6,9 @@ import {
   type RunReport,
   type TargetReport,
 } from '../../reports';
-import type { Machine } from '../machine';
-import type { ChaosResult } from '../options';
-import type { ProfileName } from '../profile';
+import type { Machine } from '../waits/machine';
+import type { ChaosResult } from '../runners/options';
+import type { ProfileName } from '../workloads/profile';
 import type { Job, Slot } from '../schedule/job';
 import { Scheduler } from '../schedule/scheduler';
 import type { EarlierDefects } from '../stage/test';

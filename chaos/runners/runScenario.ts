@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 
 import { inconclusive, requireEvidence, type CheckResult } from '../../reports';
-import type { ChaosResult } from '../options';
+import type { ChaosResult } from './options';
 import {
   hasTag,
   notRunResult,
@@ -13,7 +13,7 @@ import {
   type Stage,
 } from '../stage';
 import { memoryCap, REFERENCE_BYTES_MAX } from '../stage/memory';
-import { TargetError, type Cluster } from '../target';
+import { TargetError, type Cluster } from '../targets/target';
 import type { LongTest, Scenario } from './scenario';
 import { MIB } from '../../src/basics/sizes';
 

@@ -9,12 +9,12 @@ import { join } from 'node:path';
 import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../reports';
 import { groupBy } from '../../src/basics/lists';
 import { counted, listed } from '../../src/basics/words';
-import { beside } from '../quiet';
-import { Random } from '../random';
+import { beside } from '../waits/quiet';
+import { Random } from '../stage/random';
 import type { Budget, Job, Slot } from '../schedule/job';
 import type { Scheduler } from '../schedule/scheduler';
 import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
-import { unsupportedReason, type Cluster } from '../target';
+import { unsupportedReason, type Cluster } from '../targets/target';
 import { checkOf, needsMinutes, type Situation } from './situation';
 import {
   hasFailed,

@@ -13,7 +13,7 @@ import { shortened } from '../../src/basics/words';
 import { crashFinding } from '../checks/crash';
 import { planAsRun, type CaseResult } from '../plans/run/caseResult';
 import { clusterOptionsFor, transferMsOf } from '../plans/run/needs';
-import { profiles } from '../profile';
+import { profiles } from '../workloads/profile';
 import {
   hasTag,
   noVerdict,
@@ -28,9 +28,9 @@ import {
   type TestVerdict,
 } from '../stage';
 import { withSnapshotProof } from '../stage/gauges/snapshotLog';
-import type { Cluster } from '../target';
+import type { Cluster } from '../targets/target';
 import type { TargetOptions } from '../targets/makeTarget';
-import { unlessAborted } from '../wait';
+import { unlessAborted } from '../waits/wait';
 import { limitsOf, offeredFlags, respelled } from '../plans/format/flags';
 import {
   isFault,

@@ -2,7 +2,7 @@
 import { defineCheck, type Check, type CheckDefinition, type Trigger } from '../../models/check';
 import { findingKinds } from '../../models/findingKinds';
 import type { ClusterTest, FailVerdict } from '../stage';
-import type { Cluster } from '../target';
+import type { Cluster } from '../targets/target';
 
 /** How a test's failure is reported, unless its `violation` gives another kind or title. */
 export interface FailureMeaning extends Pick<

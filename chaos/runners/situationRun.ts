@@ -8,7 +8,7 @@ import { comparisonLines } from '../../reports';
 import { isInternalError } from '../../src/basics/internalError';
 import type { Operation } from '../../src/history';
 import { crashFinding, crashOf } from '../checks/crash';
-import { Random } from '../random';
+import { Random } from '../stage/random';
 import { denial } from '../reproduce/correct';
 import { offenceOfCrash, scriptOf } from '../reproduce/script';
 import {
@@ -29,10 +29,10 @@ import {
   type Stage,
 } from '../stage';
 import { hangInScript } from '../stage/hangs';
-import type { UnexpectedExit } from '../target';
+import type { UnexpectedExit } from '../targets/target';
 import { crashExcerpt, hasLostPort, panicOf } from '../targets/exitReason';
 import { unmaskedTail } from '../targets/logFiles';
-import { pause } from '../wait';
+import { pause } from '../waits/wait';
 import { checkOf, signatureOf, type Situation } from './situation';
 
 export interface SituationFailure extends ProvenFinding {

@@ -4,8 +4,8 @@
  */
 import { groupDigits } from '../../reports';
 import { RESPONSE_SHARE_MIN } from '../../reports/evidence';
-import { ResponsiveTime } from '../clock';
-import { isHeldBack } from '../quiet';
+import { ResponsiveTime } from '../waits/clock';
+import { isHeldBack } from '../waits/quiet';
 
 export interface RequestCounts {
   readonly answered: number;

@@ -1,8 +1,8 @@
 /** Runs the supervisor beside a workload, in the time between its faults. */
 import { defineCheck, findingKinds, findingOf } from '../../models';
 import { failed, withSteps, type CheckResult } from '../../reports';
-import { MachineBusy } from '../clock';
-import { chaosDefaults } from '../options';
+import { MachineBusy } from '../waits/clock';
+import { chaosDefaults } from './options';
 import type { Stage } from '../stage';
 import type { Liveness } from '../stage/liveness';
 import { Supervisor, type Incident } from '../stage/supervisor';

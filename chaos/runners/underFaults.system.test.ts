@@ -5,14 +5,14 @@ import { join } from 'node:path';
 import { overallVerdict } from '../../reports';
 import { readHistory } from '../../src/history';
 import { defaultFaults, faults } from '../faults/faults';
-import { reportOf } from '../report';
-import type { Cluster } from '../target';
+import { reportOf } from '../run/report';
+import type { Cluster } from '../targets/target';
 import { endpoints } from '../targets/endpoints';
 import { etcdProcess } from '../targets/etcdProcess';
 import { commandLine } from '../targets/processTable';
 import { referenceProcess } from '../targets/referenceProcess';
 import { describeWithEtcd, quickTimings } from '../testing';
-import { waitUntil } from '../wait';
+import { waitUntil } from '../waits/wait';
 import { registerWorkload, txnWorkload } from '../workloads';
 import { runChaos } from './underFaults';
 

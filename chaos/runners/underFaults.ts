@@ -8,7 +8,7 @@ import { trustsProgress } from '../../src/kubernetes';
 import { skippedFaults } from '../checks/checkChaosRun';
 import { missingCapabilities, type Fault } from '../faults/fault';
 import type { NemesisPlanOptions } from '../faults/nemesis';
-import type { ChaosOptions, ChaosProgress, ChaosResult } from '../options';
+import type { ChaosOptions, ChaosProgress, ChaosResult } from './options';
 import {
   notRunResult,
   runTest,
@@ -18,8 +18,8 @@ import {
   type RunTestOptions,
   type Stage,
 } from '../stage';
-import { TargetError, type Cluster } from '../target';
-import { pause } from '../wait';
+import { TargetError, type Cluster } from '../targets/target';
+import { pause } from '../waits/wait';
 import { Quota } from '../workloads/clients/quota';
 import { Supervision } from './supervision';
 

@@ -8,7 +8,7 @@ import { inlineLess } from '../../src/runtime/inlining';
 import { Ground, type GroundOptions } from '../plans/run/ground';
 import type { Counterexample } from '../plans/triage/defects';
 import { observe } from '../plans/triage/replay';
-import { holdOthersWith } from '../quiet';
+import { holdOthersWith } from '../waits/quiet';
 import { scriptInputs } from '../reproduce/variables';
 import { OutOfTime } from '../stage';
 import { makeTarget } from '../targets/makeTarget';

@@ -8,14 +8,14 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { findingKinds } from '../../models';
 import type { TargetReport } from '../../reports';
-import { usableCores } from '../machine';
+import { usableCores } from '../waits/machine';
 import { kinds } from '../plans/format/kinds';
 import type { Plan } from '../plans/format/plan';
 import { unrunCase, type CaseResult } from '../plans/run/caseResult';
 import type { Ground, GroundOptions } from '../plans/run/ground';
 import type { Counterexample } from '../plans/triage/defects';
 import type { RunCase } from '../plans/triage/triage';
-import { alone } from '../quiet';
+import { alone } from '../waits/quiet';
 import { scriptInputs } from '../reproduce/variables';
 import { noVerdict, OutOfTime, type RunTestOptions } from '../stage';
 import { withoutUsers, type TargetChoice } from '../targets/makeTarget';

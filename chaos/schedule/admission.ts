@@ -3,7 +3,7 @@
  * number at a time would either leave the CPUs idle or overload them.
  */
 import { MIB } from '../../src/basics/sizes';
-import type { CpuTimes, Machine } from '../machine';
+import type { CpuTimes, Machine } from '../waits/machine';
 
 /** How often the CPU use is sampled. A fixed test needs about this long to show its load. */
 export const SAMPLE_MS = 200;

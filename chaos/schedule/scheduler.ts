@@ -13,10 +13,10 @@ import { setMaxListeners } from 'node:events';
 
 import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { sum } from '../../src/basics/lists';
-import { thisMachine, type Machine } from '../machine';
+import { thisMachine, type Machine } from '../waits/machine';
 import { reserveSecondsOf, shares } from '../run/budget';
 import { OutOfTime } from '../stage/errors';
-import { pause } from '../wait';
+import { pause } from '../waits/wait';
 import { Admission, SAMPLE_MS, type RunningCounts } from './admission';
 import { jobKinds, type Budget, type Job, type Slot, type Turn } from './job';
 import { elapsedSecondsOf, Pace, type RunningJob } from './pace';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { diagnose, requireEvidence } from '../../reports';
 import { parsePlan } from '../plans/format/planFile';
-import { Random } from '../random';
+import { Random } from '../stage/random';
 import { runTest, type MakeCluster, type RunTestOptions } from '../stage';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
 import { makeTarget } from '../targets/makeTarget';

@@ -33,7 +33,7 @@ import {
   type ProvenFinding,
   type TestContext,
 } from '../stage';
-import type { Cluster } from '../target';
+import type { Cluster } from '../targets/target';
 
 export interface SweepOptions {
   readonly name: SweepName;

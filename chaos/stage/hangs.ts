@@ -4,9 +4,9 @@
  */
 import { findingKinds } from '../../models';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/client';
-import { waitForService } from '../service';
-import type { RunningCluster } from '../target';
-import { untilAborted } from '../wait';
+import { waitForService } from '../waits/service';
+import type { RunningCluster } from '../targets/target';
+import { untilAborted } from '../waits/wait';
 import { hasResponse, type Session } from './session';
 import { violation, type FailVerdict } from './verdict';
 

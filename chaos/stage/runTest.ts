@@ -6,11 +6,11 @@ import { join } from 'node:path';
 
 import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { describeInternalError, isInternalError } from '../../src/basics/internalError';
-import type { ChaosResult } from '../options';
-import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../profile';
-import { isNotCapable, unsupportedReason, type Cluster } from '../target';
+import type { ChaosResult } from '../runners/options';
+import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../workloads/profile';
+import { isNotCapable, unsupportedReason, type Cluster } from '../targets/target';
 import type { TargetOptions } from '../targets/makeTarget';
-import { withGracePeriod } from '../wait';
+import { withGracePeriod } from '../waits/wait';
 import { OutOfTime, Unsupported } from './errors';
 import type { StageOptions } from './session';
 import { Stage } from './stage';

@@ -3,7 +3,7 @@ import { defineCheck, findingKinds, findingOf } from '../../models';
 import { failed, passed, type CheckResult } from '../../reports';
 import { compareMembers } from '../checks/readBack/memberComparison';
 import { differingKeys } from '../checks/readBack/memberDifference';
-import { wholeStoreScope } from '../storeScope';
+import { wholeStoreScope } from '../targets/storeScope';
 import { Undecided } from './errors';
 import type { Session } from './session';
 

@@ -7,11 +7,16 @@ import type { EtcdClient, Failure, Ok, RequestOutcome, RequestOptions } from '..
 import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from '../checks/crash';
 import { untilAllFollowOneLeader } from '../faults/fault';
-import { chaosDefaults } from '../options';
-import { Random } from '../random';
-import { clientOf } from '../storeClient';
-import { unsupportedReason, type Capability, type Cluster, type RunningCluster } from '../target';
-import { pause, pollUntil, withGracePeriod, waitFor } from '../wait';
+import { chaosDefaults } from '../runners/options';
+import { Random } from './random';
+import { clientOf } from '../targets/storeClient';
+import {
+  unsupportedReason,
+  type Capability,
+  type Cluster,
+  type RunningCluster,
+} from '../targets/target';
+import { pause, pollUntil, withGracePeriod, waitFor } from '../waits/wait';
 import { loggedCluster, scriptedFaults, precedingFault, type ScriptedFault } from './actions';
 import { MemberCrash, Undecided, Unsupported } from './errors';
 import { disablingCrash } from './liveness';

@@ -13,7 +13,7 @@ import {
   type NemesisPlanOptions,
 } from '../faults/nemesis';
 import { interleave, planUpgrade, remainingSteps, UPGRADE_STEP_MS } from '../faults/upgrade';
-import { isNotCapable, TestMistake, type RunningCluster } from '../target';
+import { isNotCapable, TestMistake, type RunningCluster } from '../targets/target';
 import { Unsupported } from './errors';
 import type { Session } from './session';
 

@@ -2,9 +2,9 @@
 import type { Replay, StoredPlan } from '../../reports/changes';
 import type { DiskModel } from '../../src/disk/crashState';
 import type { Scope } from '../plans/draw/drawPlan';
-import type { ProfileName } from '../profile';
+import type { ProfileName } from '../workloads/profile';
 import type { Turn } from '../schedule/job';
-import type { Capability, Cluster } from '../target';
+import type { Capability, Cluster } from '../targets/target';
 import type { TargetChoice, TargetOptions } from '../targets/makeTarget';
 import type { Stage } from './stage';
 import type { TestVerdict } from './verdict';

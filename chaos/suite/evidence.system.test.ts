@@ -1,6 +1,6 @@
 /** No built-in test may pass on a store that hangs, rejects all or returns empty responses. */
 import { runTest, type ClusterTest } from '../stage';
-import { clientOf } from '../storeClient';
+import { clientOf } from '../targets/storeClient';
 import { situations } from '.';
 import { noOpCluster, silentClient, type ResponseMode } from './testing/silentStore';
 
@@ -13,9 +13,9 @@ jest.mock('./resources/gauges', () => {
   ]);
   return { gaugesOf: () => Promise.resolve(fixedGauges) };
 });
-jest.mock('../storeClient');
-jest.mock('../machine', () => ({
-  ...jest.requireActual<object>('../machine'),
+jest.mock('../targets/storeClient');
+jest.mock('../waits/machine', () => ({
+  ...jest.requireActual<object>('../waits/machine'),
   touchDisk: () => Promise.resolve(),
 }));
 jest.mock('../plans/run/restoreTool');

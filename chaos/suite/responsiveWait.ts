@@ -1,8 +1,8 @@
 /** Time limits that a busy machine cannot exceed, because only responsive time counts. */
-import { Control } from '../clock';
+import { Control } from '../waits/clock';
 import { Undecided, type Stage } from '../stage';
 import { untilIdle, type IdleOptions } from '../stage/untilIdle';
-import { pollUntil } from '../wait';
+import { pollUntil } from '../waits/wait';
 
 const POLL_MS = 50;
 

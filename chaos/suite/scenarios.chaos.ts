@@ -4,7 +4,7 @@
  * defaults are listed first. Reports go to reports/runs, as with the command line.
  */
 import { createRunDirectory, overallVerdict, writeReports } from '../../reports';
-import { reportOf } from '../report';
+import { reportOf } from '../run/report';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { scenarios } from '.';
 import { runScenarioList } from '../run/testing/parts';

@@ -1,5 +1,5 @@
 /** The capabilities of the clusters that a run starts, and the reasons for missing ones. */
-import type { Capability, Cluster } from '../target';
+import type { Capability, Cluster } from './target';
 import type {
   MissingReason,
   ProcessClusterOptions,

@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { getOrInsert } from '../../models/lookups';
 import { isBefore } from '../../src/advice';
 import { runProgramSync, type ProgramResult } from '../../src/runtime/runProgram';
-import { TargetError } from '../target';
+import { TargetError } from './target';
 import { programEnvironment, type Environment } from './programEnvironment';
 
 const VERSION_LIMIT_MS = 20_000;

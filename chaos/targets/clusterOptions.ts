@@ -1,6 +1,6 @@
 /** The options of the clusters that a run starts. */
 import type { FileTemplate, Program } from '../reproduce/transcript';
-import type { Capability, StoreAccess } from '../target';
+import type { Capability, StoreAccess } from './target';
 import type { VersionPair } from './binaryVersions';
 import type { CompanionOptions, RunningCompanions } from './clusterFile/companions';
 import type { CustomStoreOptions } from './customStore';

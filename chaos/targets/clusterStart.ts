@@ -3,8 +3,8 @@ import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { counted, listed, plural } from '../../src/basics/words';
-import type { Address } from '../addresses';
-import { waitForService } from '../service';
+import type { Address } from './addresses';
+import { waitForService } from '../waits/service';
 import {
   allNames,
   isTargetError,
@@ -15,8 +15,8 @@ import {
   type ClusterDescription,
   type LogTail,
   type RunningCluster,
-} from '../target';
-import { WaitTimeout } from '../wait';
+} from './target';
+import { WaitTimeout } from '../waits/wait';
 import type { Abilities } from './abilities';
 import type { StartedClusterOptions } from './clusterOptions';
 import type { HelperOptions } from './customStore';

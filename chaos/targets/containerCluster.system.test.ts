@@ -13,9 +13,9 @@ import { programOf } from './containers/images';
 import { connectContainerRuntime, type Engine } from './containers/runtime';
 import { decodeRunner, encodeRunner, livenessOf, thisRunner } from './containers/runner';
 import { CLUSTER_LABEL, labelsOf, sweepDeadRunners } from './containers/sweep';
-import type { RunningCluster } from '../target';
+import type { RunningCluster } from './target';
 import { describeWithDocker, quickTimings } from '../testing';
-import { waitFor } from '../wait';
+import { waitFor } from '../waits/wait';
 import { ContainerCluster, etcdContainers } from './containerCluster';
 
 /** Counts the containers and networks with a label: one cluster's, or by default all of ours. */

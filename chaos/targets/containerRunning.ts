@@ -1,7 +1,7 @@
 /** A running container cluster. Disposal releases all its resources, in any member state. */
 import type { MemberContainer } from './containers/memberContainer';
 import { needsNetem, type PodLinks } from './containers/podLinks';
-import { MachineLimit, type LinkShape, type MemberLimits } from '../target';
+import { MachineLimit, type LinkShape, type MemberLimits } from './target';
 import { RunningMembers, type PlacedMember } from './runningMembers';
 
 /** A member with its addresses, links and container. */

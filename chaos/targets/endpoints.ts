@@ -25,8 +25,8 @@ import {
   type RunningCluster,
   type StoreAccess,
   type StorePart,
-} from '../target';
-import { WaitTimeout, waitFor } from '../wait';
+} from './target';
+import { WaitTimeout, waitFor } from '../waits/wait';
 import { abilitiesOf, lacking, testClusterAbilities, type Abilities } from './abilities';
 import { ControlledUnit, restoreMembers, runCommand, type Control } from './clusterFile/control';
 import { podAbilities } from './clusterFile/pods/podAbilities';

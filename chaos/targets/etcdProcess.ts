@@ -2,7 +2,7 @@
 import { constants, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
 
-import { TargetError } from '../target';
+import { TargetError } from './target';
 import { assertMixable, versionOf, type VersionedBinary, type VersionPair } from './binaryVersions';
 import type { ProcessClusterOptions } from './clusterOptions';
 import { ProcessCluster } from './processCluster';

@@ -5,7 +5,7 @@
 
 import { shortened } from '../../src/basics/words';
 import { withoutSecrets } from '../../src/runtime/secrets';
-import type { UnexpectedExit } from '../target';
+import type { UnexpectedExit } from './target';
 import type { Crash } from '../../models';
 
 /** Bytes to search at the end of a log; many, as Go dumps all goroutines after the reason. */

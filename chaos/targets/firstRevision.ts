@@ -4,8 +4,8 @@
  */
 import { ROOT } from '../../src/kubernetes';
 import { create, get, remove } from '../../src/kubernetes/requests';
-import { clientOf } from '../storeClient';
-import type { RunningCluster } from '../target';
+import { clientOf } from './storeClient';
+import type { RunningCluster } from './target';
 import { FIRST_CONTACT_MS } from './memberProbe';
 
 const KEY = `${ROOT}first/revision`;

@@ -9,7 +9,7 @@
 import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 
-import { TargetError } from '../target';
+import { TargetError } from './target';
 import { tryReadFile } from './systemFiles';
 
 const PORT_MIN = 12_000;

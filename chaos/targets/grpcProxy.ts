@@ -1,8 +1,8 @@
 /** Puts etcd's gRPC proxy in front of a cluster's first member. */
 import { dirname, join } from 'node:path';
 
-import { TargetError, type Cluster, type RunningCluster } from '../target';
-import { waitFor } from '../wait';
+import { TargetError, type Cluster, type RunningCluster } from './target';
+import { waitFor } from '../waits/wait';
 import { afterStart, withOverrides, START_ATTEMPTS_MAX } from './clusterStart';
 import { freePorts } from './freePorts';
 import { MemberProbe } from './memberProbe';

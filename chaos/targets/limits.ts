@@ -5,7 +5,7 @@
 import { constants, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { MachineLimit, TargetError, type MemberLimits } from '../target';
+import { MachineLimit, TargetError, type MemberLimits } from './target';
 import { forgetGroup, rememberGroup, removeGroup } from './processRegistry';
 import { canAccess } from './systemFiles';
 

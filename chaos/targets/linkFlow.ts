@@ -6,7 +6,7 @@
  */
 import type { Socket } from 'node:net';
 
-import type { LinkShape } from '../target';
+import type { LinkShape } from './target';
 
 /** The kinds of traffic shaping that a TCP proxy can implement. */
 export type FlowShape = Pick<LinkShape, 'delayMs' | 'jitterMs' | 'bytesPerSecond'>;

@@ -12,7 +12,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
-import { TargetError, TestMistake } from '../target';
+import { TargetError, TestMistake } from './target';
 import { DatagramProxies, type Owner } from './datagramProxies';
 import { LinkFlow, type FlowShape } from './linkFlow';
 import type { MemberSockets } from './memberSockets';

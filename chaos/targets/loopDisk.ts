@@ -13,8 +13,8 @@ import { mkdir, rename, rm, statfs, truncate, writeFile } from 'node:fs/promises
 import { join } from 'node:path';
 
 import { programOutput } from '../../src/runtime/runProgram';
-import { MachineLimit, type MemberDisk } from '../target';
-import { waitUntil } from '../wait';
+import { MachineLimit, type MemberDisk } from './target';
+import { waitUntil } from '../waits/wait';
 import { tryLaunch } from './launcher';
 import type { MemberProcess } from './memberProcess';
 import { forgetMount, rememberMount } from './processRegistry';

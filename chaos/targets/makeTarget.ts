@@ -9,7 +9,7 @@ import {
 } from '../../src/runtime/secrets';
 import type { TlsOptions } from '../../src/client';
 import { withCoverage } from '../reach/sampling';
-import type { Cluster } from '../target';
+import type { Cluster } from './target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import { etcdContainers, imageContainers, referenceContainers } from './containerCluster';
 import { probedEndpoints, type EndpointsOptions } from './endpoints';

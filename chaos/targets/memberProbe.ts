@@ -1,7 +1,7 @@
 /** Queries a member's Maintenance.Status on its own connection, independent of the clients. */
 import type { EtcdClient } from '../../src/client';
-import { storeClient } from '../storeClient';
-import type { MemberStatus, StoreAccess } from '../target';
+import { storeClient } from './storeClient';
+import type { MemberStatus, StoreAccess } from './target';
 
 const TIMEOUT_MS_DEFAULT = 1_000;
 /** Timeout of a request to a store whose latency is not known yet. */

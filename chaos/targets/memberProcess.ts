@@ -14,8 +14,8 @@ import type { Duplex } from 'node:stream';
 
 import { withoutSecrets } from '../../src/runtime/secrets';
 import type { Action, Program } from '../reproduce/transcript';
-import { MachineLimit, TargetError } from '../target';
-import { waitUntil } from '../wait';
+import { MachineLimit, TargetError } from './target';
+import { waitUntil } from '../waits/wait';
 import { lastLines } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';

@@ -3,8 +3,8 @@ import { isAbsolute, join, normalize, sep } from 'node:path';
 import { inspect } from 'node:util';
 
 import { noteCredentials } from '../../src/runtime/secrets';
-import type { Address, NamedPorts } from '../addresses';
-import { TargetError, TestMistake } from '../target';
+import type { Address, NamedPorts } from './addresses';
+import { TargetError, TestMistake } from './target';
 
 /** Paths of the PEM files as a member sees them. All members share one certificate. */
 export interface TlsPaths {

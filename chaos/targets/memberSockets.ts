@@ -1,5 +1,5 @@
 /** Attributes the TCP sockets of this machine to members, and finds connections between them. */
-import { TestMistake } from '../target';
+import { TestMistake } from './target';
 import type { MemberProcess } from './memberProcess';
 import type { MemberLocation } from './memberSetup';
 import { allProcesses } from './processTable';

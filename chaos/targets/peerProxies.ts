@@ -1,5 +1,5 @@
 /** Opens the proxies between member processes: for links, and behind those for Raft messages. */
-import type { Capability } from '../target';
+import type { Capability } from './target';
 import { BypassWatch } from './bypassWatch';
 import { LinkProxies, type LinkRoute } from './linkProxies';
 import type { MemberProcess } from './memberProcess';

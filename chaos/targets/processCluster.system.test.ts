@@ -4,9 +4,9 @@ import { mkdirSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { RunningCluster } from '../target';
+import type { RunningCluster } from './target';
 import { describeWithEtcd, quickTimings } from '../testing';
-import { waitFor } from '../wait';
+import { waitFor } from '../waits/wait';
 import { endpoints } from './endpoints';
 import { etcdProcess, findOnPath } from './etcdProcess';
 import { freePorts, PortReservation } from './freePorts';

@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { unsupportedPlatformReason } from '../../src/basics/platforms';
 import { servesGateway } from '../reproduce/gateway';
 import { Transcript } from '../reproduce/transcript';
-import { MachineLimit, type FlagChoices, type RunningCluster } from '../target';
+import { MachineLimit, type FlagChoices, type RunningCluster } from './target';
 import { processAbilities } from './abilities';
 import {
   etcdFlags,

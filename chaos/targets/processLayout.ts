@@ -1,5 +1,5 @@
 /** Assigns addresses on this machine to the members and helpers of a cluster of processes. */
-import type { NamedPorts } from '../addresses';
+import type { NamedPorts } from './addresses';
 import type { CustomStoreOptions } from './customStore';
 import type { PortReservation } from './freePorts';
 import type { MemberLocation, Role } from './memberSetup';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { memoryEnvironment } from '../../src/runtime/memoryEnvironment';
 import { packageDirectory } from '../../src/runtime/packageDirectory';
-import { TargetError } from '../target';
+import { TargetError } from './target';
 import type { ProcessClusterOptions } from './clusterOptions';
 import { ProcessCluster } from './processCluster';
 

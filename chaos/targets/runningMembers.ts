@@ -1,8 +1,8 @@
 /** Base class of all running clusters. Disposal is idempotent. */
-import { ResponsiveTime } from '../clock';
+import { ResponsiveTime } from '../waits/clock';
 import { Latency } from '../../src/client';
 import { HEALTH_KEY } from '../../src/kubernetes';
-import type { MemberInfo, NamedPorts } from '../addresses';
+import type { MemberInfo, NamedPorts } from './addresses';
 import { MemberProbe } from './memberProbe';
 import {
   isTargetError,
@@ -18,8 +18,8 @@ import {
   type RunningCluster,
   type StoreAccess,
   type UnexpectedExit,
-} from '../target';
-import { pause, settleAll, waitFor, WaitTimeout, type WaitOptions } from '../wait';
+} from './target';
+import { pause, settleAll, waitFor, WaitTimeout, type WaitOptions } from '../waits/wait';
 import type { RunningCompanions } from './clusterFile/companions';
 import { whyExited } from './exitReason';
 import { maskLog } from './logFiles';

@@ -4,7 +4,7 @@
  */
 import { rm, stat, writeFile } from 'node:fs/promises';
 
-import type { FileCallHandler, MessageHandler } from '../intercepted';
+import type { FileCallHandler, MessageHandler } from './intercepted';
 import type { Transcript } from '../reproduce/transcript';
 import {
   MachineLimit,
@@ -12,8 +12,8 @@ import {
   type LinkShape,
   type MemberLimits,
   type MemberDisk,
-} from '../target';
-import { waitFor } from '../wait';
+} from './target';
+import { waitFor } from '../waits/wait';
 import { clockOffset } from './fakeClock';
 import type { FileGate } from './fileCalls/fileGate';
 import type { LinkProxies } from './linkProxies';

@@ -1,5 +1,5 @@
 /** Tracks each member's version, and forbids downgrades once all are upgraded, as etcd does. */
-import type { MemberVersions } from '../target';
+import type { MemberVersions } from './target';
 import type { VersionPair } from './binaryVersions';
 import type { MemberProcess } from './memberProcess';
 

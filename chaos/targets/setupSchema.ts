@@ -1,5 +1,5 @@
 /** The settings that the options of `withCluster` and the fields of a cluster file share. */
-import { integerUpTo, problemWith, type Schema } from '../checkOptions';
+import { integerUpTo, problemWith, type Schema } from './checkOptions';
 
 /** How the members of a custom store reach each other. */
 export interface PortLayout {

@@ -5,7 +5,7 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 
 import { MIB } from '../../src/basics/sizes';
-import type { UnexpectedExit } from '../target';
+import type { UnexpectedExit } from './target';
 import { isSurvivedPanic, isToolReport, lastLines } from './exitReason';
 
 /** A report gets this long to be written in full, and its process to exit. */

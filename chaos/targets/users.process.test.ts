@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { EtcdClient, FROM_KEY } from '../../src/client';
-import { clientOf } from '../storeClient';
+import { clientOf } from './storeClient';
 import { describeWithEtcd } from '../testing';
 import { makeTarget } from './makeTarget';
 

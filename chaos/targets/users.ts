@@ -6,9 +6,9 @@
 import { AuthService } from '../../src/api';
 import type { RequestOutcome } from '../../src/client';
 import { Login } from '../../src/client/login';
-import { clientOf } from '../storeClient';
-import type { Cluster, RunningCluster, StoreAccess } from '../target';
-import { waitUntil } from '../wait';
+import { clientOf } from './storeClient';
+import type { Cluster, RunningCluster, StoreAccess } from './target';
+import { waitUntil } from '../waits/wait';
 import { afterStart } from './clusterStart';
 
 export type UserAccess = Required<Pick<StoreAccess, 'login' | 'rootLogin'>>;

@@ -1,11 +1,11 @@
 /** Runs the probe of one row, with its own connection, keys and lease. */
 import { withSteps, type ApiResult } from '../../reports';
 import { HistoryRecorder } from '../../src/history';
-import { MachineBusy, ResponsiveTime } from '../clock';
+import { MachineBusy, ResponsiveTime } from '../waits/clock';
 import { hasResponse, type Stage } from '../stage';
 import { RequestLog } from '../stage/requestLog';
 import { traceOf } from '../stage/trace';
-import { unsupportedReason } from '../target';
+import { unsupportedReason } from '../targets/target';
 import { RequestFailed, Untestable } from './assertions';
 import type { Probe } from './probe';
 import { ProbeContext, type Deviation, type WriteMode } from './probeContext';

@@ -3,7 +3,7 @@
  * and each store that the schema generates changes a row, unless it is listed with a reason.
  */
 import { groupBy } from '../../src/basics/lists';
-import { profileNames } from '../profile';
+import { profileNames } from '../workloads/profile';
 import {
   generatedStores,
   recording,

@@ -1,9 +1,9 @@
 /** Builds the conformance table of a store: one row for each documented behaviour of its API. */
 import { answers, withSteps, type ApiTable, type ApiTableRow } from '../../reports';
-import type { ProfileName } from '../profile';
+import type { ProfileName } from '../workloads/profile';
 import { runTest, type ClusterTest, type RunTestOptions, type Stage } from '../stage';
 import type { Incident } from '../stage/supervisor';
-import type { Cluster } from '../target';
+import type { Cluster } from '../targets/target';
 import { Attempts } from './attempts';
 import { kvProbes } from './kvProbes';
 import { TIMEOUT_MS } from './probeContext';

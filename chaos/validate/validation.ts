@@ -6,12 +6,12 @@
  * is blamed on a row only if the row causes it on a member that was just restarted, so it spoils no
  * other row. A timeout counts only if it recurs while its row runs alone.
  */
-import { MachineBusy } from '../clock';
+import { MachineBusy } from '../waits/clock';
 import { proofs, standingOf, type Recurrence } from '../plans/triage/confirmation';
 import { stopReasonOf, type Stage } from '../stage';
 import { Supervisor, type Incident } from '../stage/supervisor';
 import { SETTLE_MS } from '../targets/survivedPanics';
-import { pause } from '../wait';
+import { pause } from '../waits/wait';
 import type { Attempt, Attempts } from './attempts';
 import { risks } from './probe';
 import { TIMEOUT_MS } from './probeContext';

@@ -4,7 +4,7 @@ import { counted } from '../../src/basics/words';
 import { fromWire, type WatchEnd, type WatchInit, type WatchStream } from '../../src/client';
 import type { EtcdKeyValue } from '../../src/history';
 import { untilIdle } from '../stage/untilIdle';
-import { pause } from '../wait';
+import { pause } from '../waits/wait';
 import { assertEqual, assertThat, RequestFailed } from './assertions';
 import type { Probe } from './probe';
 import type { ProbeContext } from './probeContext';

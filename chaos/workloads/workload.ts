@@ -2,8 +2,8 @@
 import type { OperationRequest, Vocabulary } from '../../src/client';
 import type { RuleName } from '../../models';
 import type { RecordedCompletion } from '../../src/history';
-import type { Random } from '../random';
-import type { Capability } from '../target';
+import type { Random } from '../stage/random';
+import type { Capability } from '../targets/target';
 import type { WatchingClients, WatchingOptions } from './clients/watchingClients';
 
 /** Produces the operations of one client, one at a time. */

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import type { OperationRequest } from '../../src/client';
 import type { RecordedCompletion, TxnInput, TxnOperation } from '../../src/history';
 import { modelNamed } from '../../models';
-import { profiles } from '../profile';
-import { Random } from '../random';
+import { profiles } from './profile';
+import { Random } from '../stage/random';
 import { workloads, type Workload } from '.';
 
 const CLIENT_COUNT = 4;

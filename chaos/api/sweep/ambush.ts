@@ -14,10 +14,10 @@ import {
   FileCallTrap,
   type PowerLoss,
 } from '../../faults/fileCallTrap';
-import type { FileCall, FileCallHandler } from '../../intercepted';
-import type { Random } from '../../random';
-import type { RunningCluster } from '../../target';
-import { pause, settleAll } from '../../wait';
+import type { FileCall, FileCallHandler } from '../../targets/intercepted';
+import type { Random } from '../../stage/random';
+import type { RunningCluster } from '../../targets/target';
+import { pause, settleAll } from '../../waits/wait';
 import type { Occasion, Visit } from './visit';
 
 /** How long a call is held, or a member runs on after an error. */

@@ -6,7 +6,7 @@ import type { Finding } from '../../../models';
 import type { CheckResult } from '../../../reports';
 import { MIB } from '../../../src/basics/sizes';
 import { counted } from '../../../src/basics/words';
-import { allNames } from '../../target';
+import { allNames } from '../../targets/target';
 import { fileTail } from '../../targets/memberProcess';
 import { describeCluster } from '../failure';
 import { messageOf } from '../matcher';

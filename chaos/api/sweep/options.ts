@@ -2,7 +2,7 @@
 import { types } from 'node:util';
 
 import { diskModels, type DiskModel } from '../../../src/disk/crashState';
-import { checkOptions, problemWith } from '../../checkOptions';
+import { checkOptions, problemWith } from '../../targets/checkOptions';
 import type { Aim } from '../../faults/fault';
 import { callFaults, type CallFault } from '../../faults/fileCallTrap';
 import { visitNamed } from './visit';

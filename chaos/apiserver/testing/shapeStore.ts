@@ -5,7 +5,7 @@ import { TimedBackend } from '../../testing/faultyStores/timedBackend';
 import { isDefault } from '../../../src/client/wire';
 import { startGrpcServer } from '../../../src/reference/server/services';
 import { CallCounts } from '../../../src/reference/server/services/callCounts';
-import type { Cluster } from '../../target';
+import type { Cluster } from '../../targets/target';
 import { endpoints } from '../../targets/endpoints';
 
 interface Call {

@@ -1,10 +1,10 @@
 /** Tests that the watch of all keys survives member restarts and reports compacted changes. */
 import { EtcdClient } from '../../../src/client';
 import { ChangeFollower } from './changeFollower';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../../targets/target';
 import { etcdProcess } from '../../targets/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../testing';
-import { waitFor } from '../../wait';
+import { waitFor } from '../../waits/wait';
 
 describeWithEtcd('ChangeFollower', () => {
   let cluster: RunningCluster;

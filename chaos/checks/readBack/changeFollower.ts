@@ -15,16 +15,16 @@ import {
   type ChangesRead,
   type RawWatchEvents,
 } from './changeLog';
-import { storeClient } from '../../storeClient';
+import { storeClient } from '../../targets/storeClient';
 import {
   historyRevision,
   revisionInStore,
   wholeStoreScope,
   writeMarker,
   type StoreScope,
-} from '../../storeScope';
-import type { StoreAccess } from '../../target';
-import { waitFor } from '../../wait';
+} from '../../targets/storeScope';
+import type { StoreAccess } from '../../targets/target';
+import { waitFor } from '../../waits/wait';
 
 /** A partitioned member keeps its stream open but silent, so reopen after this much silence. */
 const SILENT_MS = 3_000;

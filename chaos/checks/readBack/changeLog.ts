@@ -4,7 +4,7 @@
  * The checker uses the changes to decide which indeterminate operations took effect. This also
  * tests the watch itself, since every member must deliver the same changes in the same order.
  */
-import { pauseResponsively } from '../../wait';
+import { pauseResponsively } from '../../waits/wait';
 import type {
   EtcdClient,
   Vocabulary,
@@ -21,7 +21,7 @@ import {
   historyRevision,
   revisionInStore,
   type StoreScope,
-} from '../../storeScope';
+} from '../../targets/storeScope';
 
 export interface ReadChangesOptions {
   readonly client: EtcdClient;

@@ -9,7 +9,7 @@
  */
 import type { EtcdClient } from '../../../src/client';
 import { HEALTH_KEY } from '../../../src/kubernetes';
-import { historyRevision, type StoreScope } from '../../storeScope';
+import { historyRevision, type StoreScope } from '../../targets/storeScope';
 
 export interface DivergenceOptions {
   readonly client: Pick<EtcdClient, 'range'>;

@@ -24,9 +24,9 @@ import {
   historyRevision,
   revisionInStore,
   type StoreScope,
-} from '../../storeScope';
-import { ResponsiveTime } from '../../clock';
-import { pause, waitFor } from '../../wait';
+} from '../../targets/storeScope';
+import { ResponsiveTime } from '../../waits/clock';
+import { pause, waitFor } from '../../waits/wait';
 import type { Workload } from '../../workloads';
 
 export interface ComparisonOptions {

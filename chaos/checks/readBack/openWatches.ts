@@ -3,8 +3,8 @@ import { missedBy, replayOf } from '../../../models';
 import type { History, WatchLog } from '../../../src/history';
 import type { FinalPhaseResult } from './finalPhase';
 import { untilIdle } from '../../stage/untilIdle';
-import { clientOf } from '../../storeClient';
-import type { RunningCluster } from '../../target';
+import { clientOf } from '../../targets/storeClient';
+import type { RunningCluster } from '../../targets/target';
 import type { WatchingClients } from '../../workloads/clients/watchingClients';
 
 export interface OpenWatchesOptions {

@@ -3,8 +3,8 @@
  * heal, verify. A fault is healed once all members follow one leader and a write succeeds.
  */
 import { EtcdClient } from '../../../src/client';
-import type { Capability, Cluster, RunningCluster } from '../../target';
-import { waitFor } from '../../wait';
+import type { Capability, Cluster, RunningCluster } from '../../targets/target';
+import { waitFor } from '../../waits/wait';
 import { untilAllFollowOneLeader, type Fault } from '../fault';
 
 const healOptions = { limitMs: 30_000 };

@@ -12,7 +12,7 @@ import {
   type RequestOutcome,
   type RequestOptions,
 } from '../../../src/client';
-import { pause } from '../../wait';
+import { pause } from '../../waits/wait';
 import {
   bytes,
   messagesLike,

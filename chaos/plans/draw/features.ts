@@ -7,7 +7,7 @@
 import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { op } from '../../../src/history';
-import type { Capability } from '../../target';
+import type { Capability } from '../../targets/target';
 import { damageSteps, losses } from '../faults/draw';
 import type { Limits, OfferedFlags } from '../format/flags';
 import {

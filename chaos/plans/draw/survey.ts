@@ -1,8 +1,8 @@
 /** Finds out what plans may use on a store: from its target, its help, and one request each. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
-import { profiles } from '../../profile';
+import { profiles } from '../../workloads/profile';
 import type { Stage, TestContext } from '../../stage';
-import type { Cluster, FlagChoices } from '../../target';
+import type { Cluster, FlagChoices } from '../../targets/target';
 import { suits, type Scope } from './drawPlan';
 import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';

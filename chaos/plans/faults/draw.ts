@@ -3,7 +3,7 @@ import fc from 'fast-check';
 
 import { groupBy } from '../../../src/basics/lists';
 import { damageKinds } from '../../faults/fileDamage';
-import { isRepeatable, messageKinds } from '../../intercepted';
+import { isRepeatable, messageKinds } from '../../targets/intercepted';
 import { oneIn } from '../draw/requests';
 import { isRequest, type Step } from '../format/plan';
 import { isTxnOperation } from '../format/requestShapes';

@@ -17,12 +17,12 @@ import {
   type PowerLoss,
 } from '../../faults/fileCallTrap';
 import { MessageTrap } from '../../faults/messageTrap';
-import type { FileCall } from '../../intercepted';
-import { Random } from '../../random';
+import type { FileCall } from '../../targets/intercepted';
+import { Random } from '../../stage/random';
 import { counted, listed } from '../../../src/basics/words';
 import { Undecided } from '../../stage';
-import type { RunningCluster } from '../../target';
-import { settleAll } from '../../wait';
+import type { RunningCluster } from '../../targets/target';
+import { settleAll } from '../../waits/wait';
 import { without } from '../format/shapes';
 import {
   isAtMessage,

@@ -4,7 +4,12 @@
  */
 import { stateNamed } from '../../../src/disk/crashState';
 import { damageKinds } from '../../faults/fileDamage';
-import { fileCallKinds, isRepeatable, messageKinds, type MessageKind } from '../../intercepted';
+import {
+  fileCallKinds,
+  isRepeatable,
+  messageKinds,
+  type MessageKind,
+} from '../../targets/intercepted';
 import {
   byName,
   count,

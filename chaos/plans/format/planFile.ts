@@ -9,7 +9,7 @@ import { findingKinds } from '../../../models';
 import { categories } from '../../../models/check';
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { readText } from '../../../src/runtime/textFile';
-import { capabilities } from '../../target';
+import { capabilities } from '../../targets/target';
 import { rpcs } from '../calls/rpcs';
 import { kinds } from './kinds';
 import { ledgerSteps } from './ledgerSteps';

@@ -3,7 +3,12 @@ import type { RequestOutcome } from '../../../src/client';
 import { MIB } from '../../../src/basics/sizes';
 import { startStopped } from '../../faults/healing';
 import { inParallel } from '../../stage';
-import { membersAndHelpers, unsupportedReason, type Capability, type Cluster } from '../../target';
+import {
+  membersAndHelpers,
+  unsupportedReason,
+  type Capability,
+  type Cluster,
+} from '../../targets/target';
 import type { ActivityName } from '../format/ledgerSteps';
 import type { Testbed } from './testbed';
 import { administer, learners, roles, users } from './administration';

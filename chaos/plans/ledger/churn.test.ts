@@ -1,6 +1,6 @@
 import type { EtcdClient } from '../../../src/client';
 import { op, type EtcdRequest } from '../../../src/history';
-import { Random } from '../../random';
+import { Random } from '../../stage/random';
 import type { Read } from '../../stage/writtenState';
 import { Chain } from './churn';
 

@@ -12,7 +12,7 @@ import { counted } from '../../../src/basics/words';
 import type { DiskModel } from '../../../src/disk/crashState';
 import { scriptOf } from '../../reproduce/script';
 import { Stage, Unsupported, type MakeCluster, type ProvenFinding } from '../../stage';
-import { isNotCapable } from '../../target';
+import { isNotCapable } from '../../targets/target';
 import type { TargetOptions } from '../../targets/makeTarget';
 import type { Plan, Step } from '../format/plan';
 import { keepLogs, noCounts, type CaseResult } from '../run/caseResult';

@@ -5,7 +5,7 @@
 import { findingKinds, findingOf } from '../../../models';
 import type { EtcdClient } from '../../../src/client';
 import { op } from '../../../src/history';
-import type { Random } from '../../random';
+import type { Random } from '../../stage/random';
 import type { ProvenFinding } from '../../stage';
 import { WrittenState, type Read } from '../../stage/writtenState';
 

@@ -7,7 +7,7 @@ import {
   FileCallTrap,
   traceCalls,
 } from '../../faults/fileCallTrap';
-import type { FileCall } from '../../intercepted';
+import type { FileCall } from '../../targets/intercepted';
 import { Undecided, Unsupported, type ProvenFinding } from '../../stage';
 import { callSelector, faultDescriptions, lossIn, withState } from '../faults/inject';
 import { selectsCall, type FaultAtCall } from '../faults/shapes';

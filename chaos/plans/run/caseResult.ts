@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Script } from '../../../reports/runReport';
 import type { Unsynced } from '../../../src/disk/crashState';
 import { maskFile } from '../../../src/runtime/secretFiles';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../../targets/target';
 import type { FeatureName } from '../draw/features';
 import type { Plan, Step } from '../format/plan';
 import type { LedgerOutcome } from '../ledger/outcome';

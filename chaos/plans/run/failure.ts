@@ -4,7 +4,7 @@ import type { Check } from '../../../models/check';
 import { crashOf, crashSignature, describeCrash } from '../../checks/crash';
 import type { Correct } from '../../reproduce/correct';
 import type { ProvenFinding } from '../../stage';
-import type { RunningCluster, UnexpectedExit } from '../../target';
+import type { RunningCluster, UnexpectedExit } from '../../targets/target';
 import type { Panic } from '../../targets/exitReason';
 import { unmaskedTail } from '../../targets/logFiles';
 import { kinds } from '../format/kinds';

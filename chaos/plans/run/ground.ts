@@ -4,12 +4,12 @@ import { join, parse, resolve } from 'node:path';
 
 import { bothTaps } from '../../../src/client/wireTap';
 import { ROOT } from '../../../src/kubernetes';
-import { clientOf } from '../../storeClient';
+import { clientOf } from '../../targets/storeClient';
 import { hasResponse } from '../../stage';
-import { TargetError, type RunningCluster } from '../../target';
+import { TargetError, type RunningCluster } from '../../targets/target';
 import { panicInLog } from '../../targets/logFiles';
 import { tryListDirectory } from '../../targets/systemFiles';
-import { settleAll } from '../../wait';
+import { settleAll } from '../../waits/wait';
 import { limitsOf, SECRET_FILE } from '../format/flags';
 import type { Plan } from '../format/plan';
 import { describeCluster, featuresOfCluster } from '../format/traits';

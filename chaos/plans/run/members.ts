@@ -7,7 +7,7 @@ import type { BuiltState } from '../../../src/disk/crashState';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { watchForPanic } from '../../targets/logFiles';
-import { pollUntil } from '../../wait';
+import { pollUntil } from '../../waits/wait';
 import { injectLasting } from '../faults/inject';
 import type { LastingFault } from '../faults/shapes';
 import { kinds } from '../format/kinds';

@@ -2,7 +2,7 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { counted } from '../../../src/basics/words';
 import type { OutputOf } from '../../../src/history';
-import { MachineBusy, ResponsiveTime } from '../../clock';
+import { MachineBusy, ResponsiveTime } from '../../waits/clock';
 import { blockingRpcs } from '../calls/rpcs';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';

@@ -5,7 +5,7 @@ import { releaseLineOf } from '../../../reports/diagnosis/upstreamIssue';
 import { isBefore } from '../../../src/advice';
 import { restore, restoreToolFor } from '../../rehearsal/restore';
 import { Unsupported } from '../../stage';
-import { isNotCapable, TargetError, type RunningCluster } from '../../target';
+import { isNotCapable, TargetError, type RunningCluster } from '../../targets/target';
 import { versionOf, type VersionedBinary } from '../../targets/binaryVersions';
 import type { RebuildStep } from '../format/plan';
 

@@ -1,12 +1,12 @@
 /** Observes a cluster after a crash: how many members it takes, and whether they come back. */
 import type { Outage } from '../../../models/controls';
 import { op } from '../../../src/history';
-import { MachineBusy } from '../../clock';
+import { MachineBusy } from '../../waits/clock';
 import { healCompanions, inOrder, startStopped } from '../../faults/healing';
-import { waitForService } from '../../service';
-import { TargetError } from '../../target';
+import { waitForService } from '../../waits/service';
+import { TargetError } from '../../targets/target';
 import { hasLostPort } from '../../targets/exitReason';
-import { pause } from '../../wait';
+import { pause } from '../../waits/wait';
 import type { Scene } from '../run/scene';
 import { isAnswer } from '../run/reply';
 

@@ -4,10 +4,10 @@
  */
 import fc from 'fast-check';
 import type { Controls } from '../../../models/controls';
-import type { Random } from '../../random';
+import type { Random } from '../../stage/random';
 import { SAMPLE_MS } from '../../schedule/admission';
 import type { Turn } from '../../schedule/job';
-import { pause } from '../../wait';
+import { pause } from '../../waits/wait';
 import { hasFault, type Plan } from '../format/plan';
 import { isOfEnvelope } from '../format/symptoms';
 import type { CaseResult } from '../run/caseResult';

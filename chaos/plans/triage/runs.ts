@@ -3,7 +3,7 @@
  *
  * Invariant: every other failure in such a run is passed on, so that the triage sees it too.
  */
-import { alone, beside } from '../../quiet';
+import { alone, beside } from '../../waits/quiet';
 import type { Plan } from '../format/plan';
 import { without } from '../format/shapes';
 import { isSelfExplaining } from '../format/symptoms';

@@ -8,7 +8,7 @@
 import { join } from 'node:path';
 
 import { rankOf } from '../../../models/check';
-import { beside } from '../../quiet';
+import { beside } from '../../waits/quiet';
 import type { Plan } from '../format/plan';
 import type { CaseResult } from '../run/caseResult';
 import type { Failure } from '../run/failure';

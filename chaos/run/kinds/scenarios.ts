@@ -1,7 +1,7 @@
 /** A scenario as a test. The timed ones share the time that those of a fixed length leave. */
 import { overallVerdict, skipped, verdictLabels } from '../../../reports';
 import { sum } from '../../../src/basics/lists';
-import type { ChaosResult } from '../../options';
+import type { ChaosResult } from '../../runners/options';
 import type { Scenario } from '../../runners/scenario';
 import type { Job } from '../../schedule/job';
 import { hasTag, notRunResult } from '../../stage';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { inconclusive, type PropertyResult } from '../../../reports';
 import { checkNameOf } from '../../../reports/checkNames';
-import { beside } from '../../quiet';
+import { beside } from '../../waits/quiet';
 import { EarlyScripts } from '../../reproduce/runScripts';
 import { SituationJobs } from '../../runners/runSituations';
 import { checkOf, type Situation } from '../../runners/situation';

@@ -12,7 +12,7 @@ import {
 } from '../../validate/results';
 import { rowsOf, type Row } from '../../validate/rows';
 import type { Validated } from '../../validate/validate';
-import { pause } from '../../wait';
+import { pause } from '../../waits/wait';
 import { ROW_TRIALS_MS_MAX } from '../budget';
 import { singleJobTest, type Session, type Test } from '../test';
 

@@ -7,10 +7,15 @@ import { describeInternalError, isInternalError } from '../../../src/basics/inte
 import { sum } from '../../../src/basics/lists';
 import { counted } from '../../../src/basics/words';
 import { API_SERVER_TEST_NAME } from '../../apiserver/apiServerTest';
-import { chaosDefaults, OPERATIONS_MIN, type ChaosOptions, type ChaosResult } from '../../options';
+import {
+  chaosDefaults,
+  OPERATIONS_MIN,
+  type ChaosOptions,
+  type ChaosResult,
+} from '../../runners/options';
 import type { Amount, Slot } from '../../schedule/job';
 import { agreementCheck } from '../../searches/requests/checks';
-import { TargetError } from '../../target';
+import { TargetError } from '../../targets/target';
 import { shares } from '../budget';
 import type { WorkloadOptions } from '../build';
 import { singleJobTest, type Outcome, type Session, type Test } from '../test';

@@ -3,7 +3,7 @@ import { skipped } from '../../../reports';
 import { damageKinds, dataFiles, type DamageKind } from '../../faults/fileDamage';
 import { Ledger } from '../../plans/ledger/ledger';
 import { inParallel, Undecided, type Stage, type TestContext } from '../../stage';
-import { unsupportedReason } from '../../target';
+import { unsupportedReason } from '../../targets/target';
 import { maskedName } from '../../targets/fileCalls/fileGate';
 import { shortLog } from '../../targets/makeTarget';
 import { peerSweep } from '../sweep';

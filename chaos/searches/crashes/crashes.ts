@@ -23,7 +23,7 @@ import {
   type Stage,
   type TestContext,
 } from '../../stage';
-import { unsupportedReason } from '../../target';
+import { unsupportedReason } from '../../targets/target';
 import type { TargetOptions } from '../../targets/makeTarget';
 import { scenarioOf, type Scenario } from '../../runners/scenario';
 import { Sweep, sweepSkipReason, type SweepOptions } from '../sweep';

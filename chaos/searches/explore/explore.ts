@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type fc from 'fast-check';
 import type { CheckResult } from '../../../reports';
 import { counted } from '../../../src/basics/words';
-import { thisMachine } from '../../machine';
+import { thisMachine } from '../../waits/machine';
 import { Admission } from '../../schedule/admission';
 import type { Stage } from '../../stage';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';

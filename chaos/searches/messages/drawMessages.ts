@@ -6,10 +6,10 @@
  * are disturbed, logs diverge, leadership changes, and old messages arrive late.
  */
 import { MIB } from '../../../src/basics/sizes';
-import { isRepeatable, messageKinds, type MessageKind } from '../../intercepted';
+import { isRepeatable, messageKinds, type MessageKind } from '../../targets/intercepted';
 import type { KillAtMessage } from '../../plans/faults/shapes';
 import type { Step, StepOf } from '../../plans/format/plan';
-import type { Random } from '../../random';
+import type { Random } from '../../stage/random';
 
 /** Values above 1 MiB exceed the usual size limit of a message, and so are sent alone. */
 const valueSizes = [48, Math.round(1.05 * MIB)];

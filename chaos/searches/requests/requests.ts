@@ -17,7 +17,7 @@ import { withoutFlaws } from '../../plans/search/avoidance';
 import { earlierOn, otherBuildOf, openGround } from '../../plans/search/openGround';
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
-import { Random } from '../../random';
+import { Random } from '../../stage/random';
 import type { Amount, Turn } from '../../schedule/job';
 import { runTest, type MakeCluster, type Stage } from '../../stage';
 import type { EarlierDefects, TestContext } from '../../stage/test';

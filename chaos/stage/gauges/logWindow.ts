@@ -6,7 +6,7 @@
  */
 
 import { fetchMetrics, metricsUrl } from '../../../src/client';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../../targets/target';
 import { wholeLog } from '../../targets/logFiles';
 
 const FIRST_INDEX_GAUGE = /^log_first_index (\d+)$/m;

@@ -1,6 +1,6 @@
 /** Detects snapshot installs in the logs of etcd (both log formats) and the reference store. */
 
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../../targets/target';
 import { wholeLog } from '../../targets/logFiles';
 import { withoutProof, type TestVerdict } from '../verdict';
 

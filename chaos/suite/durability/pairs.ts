@@ -9,12 +9,12 @@
 import { findingKinds } from '../../../models';
 import { isUnsupported, type RequestOutcome } from '../../../src/client';
 import { FileCallTrap } from '../../faults/fileCallTrap';
-import type { FileCall } from '../../intercepted';
+import type { FileCall } from '../../targets/intercepted';
 import { Undecided, Unsupported, withoutProof, type TestVerdict, type Stage } from '../../stage';
 import { compactedIndex } from '../../stage/gauges/logWindow';
 import { withSnapshotProof } from '../../stage/gauges/snapshotLog';
 import { shortLog, type TargetOptions } from '../../targets/makeTarget';
-import { pauseResponsively } from '../../wait';
+import { pauseResponsively } from '../../waits/wait';
 import { fillKeys } from '../filling';
 import type { Situation } from '../../runners/situation';
 import { leaveBehind, nonLeaders, untilServes } from '../snapshots/leftBehind';

@@ -1,8 +1,8 @@
 import { EtcdClient } from '../../../src/client';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
-import { pause, waitFor } from '../../wait';
+import { pause, waitFor } from '../../waits/wait';
 
 const TTL_SECONDS = 2;
 /** Time limit for an unrenewed lease to expire; it allows for several elections in a row. */

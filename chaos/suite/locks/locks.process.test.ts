@@ -2,7 +2,7 @@
 import { EtcdClient } from '../../../src/client';
 import { startGrpcServer, type ReadView } from '../../../src/reference/server/services';
 import { SoloBackend } from '../../../src/reference/server/services/testing/soloBackend';
-import { Random } from '../../random';
+import { Random } from '../../stage/random';
 import { LockUser, checkLockUsers } from './locks';
 
 const USER_COUNT = 4;

@@ -4,7 +4,7 @@ import { AuthService, ElectionService, type Member } from '../../../src/api';
 import { toBuffer, toText, type RequestOutcome, type RequestOptions } from '../../../src/client';
 import { op } from '../../../src/history';
 import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
-import { TargetError } from '../../target';
+import { TargetError } from '../../targets/target';
 import { grant, valueAt } from '../leases/leasedKeys';
 import type { Situation } from '../../runners/situation';
 import { cutOff, nonLeaders, untilServes } from '../snapshots/leftBehind';

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError } from 'etcd3';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
 

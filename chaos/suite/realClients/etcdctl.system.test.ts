@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Etcdctl } from '../../../src/client/testing/etcdctl';
 import { withProgram } from '../../../src/client/testing/withProgram';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../../targets/target';
 import { etcdProcess, findOnPath } from '../../targets/etcdProcess';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
-import { waitFor } from '../../wait';
+import { waitFor } from '../../waits/wait';
 import { etcdctlScripts } from './testing/etcdctlScripts';
 import { EtcdctlSession } from './testing/etcdctlSession';
 

@@ -17,9 +17,9 @@ import { inOrder, healLinks } from '../../faults/healing';
 import type { Stage } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { checkSameState } from '../../stage/sameState';
-import { unsupportedReason } from '../../target';
+import { unsupportedReason } from '../../targets/target';
 import { scenarioOf, decided } from '../../runners/scenario';
-import { pollUntil } from '../../wait';
+import { pollUntil } from '../../waits/wait';
 import { isLogCall } from '../durability/phases';
 
 const VALUE_BYTES = 64 * 1024;

@@ -1,8 +1,8 @@
 /** Tests an `EventReader` whose connection to a healthy member breaks. */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { EtcdClient } from '../../../src/client';
-import { clientOf } from '../../storeClient';
-import type { RunningCluster } from '../../target';
+import { clientOf } from '../../targets/storeClient';
+import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
 import { EventReader, untilSeen } from './eventReader';

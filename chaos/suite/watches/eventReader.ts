@@ -7,8 +7,8 @@
 import type { EtcdClient, WatchInit, WatchStream } from '../../../src/client';
 import type { Stage } from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
-import { storeClient } from '../../storeClient';
-import type { StoreAccess } from '../../target';
+import { storeClient } from '../../targets/storeClient';
+import type { StoreAccess } from '../../targets/target';
 
 const REOPEN_MS = 200;
 /** Number of 2.5 s periods without events before giving up; a long backlog is slow to arrive. */

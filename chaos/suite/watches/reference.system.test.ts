@@ -2,7 +2,7 @@ import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { WatchRequest, WatchResponse, WatchService } from '../../../src/api';
 import { EtcdClient } from '../../../src/client';
 import { anonymousMiB } from '../../stage/gauges/memorySampler';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
 import { MIB } from '../../../src/basics/sizes';

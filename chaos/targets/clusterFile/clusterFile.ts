@@ -15,7 +15,7 @@ import type { TlsOptions } from '../../../src/client';
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { noteCredentials, noteVariables } from '../../../src/runtime/secrets';
 import { readText } from '../../../src/runtime/textFile';
-import type { Cluster } from '../../target';
+import type { Cluster } from '../target';
 import { HAS_SET_UP, lacking, needProxies } from '../abilities';
 import type { ProcessClusterOptions, Reasons } from '../clusterOptions';
 import { ProcessCluster } from '../processCluster';

@@ -7,9 +7,9 @@ import { Scene } from '../../plans/run/scene';
 import { Sender } from '../../plans/run/sender';
 import { observeOutage } from '../../plans/search/outage';
 import { Stage } from '../../stage';
-import type { RunningCluster } from '../../target';
+import type { RunningCluster } from '../target';
 import { describeWithEtcd } from '../../testing';
-import { waitFor } from '../../wait';
+import { waitFor } from '../../waits/wait';
 import { clusterFileNamed, clusterFromFile } from './clusterFile';
 
 describeWithEtcd('a companion process that the members depend on', () => {

@@ -9,8 +9,8 @@ import { connect as speakHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { bareHost } from '../../../src/basics/hosts';
 import { runProgram } from '../../../src/runtime/runProgram';
-import { TargetError, type MemberState } from '../../target';
-import { waitFor, waitUntil } from '../../wait';
+import { TargetError, type MemberState } from '../target';
+import { waitFor, waitUntil } from '../../waits/wait';
 import { MemberUnit, type UnitAction } from '../memberUnit';
 
 /** The shell command for each action on a member. Omitted actions are unsupported. */

@@ -2,8 +2,8 @@
  * Parses and validates a cluster file before anything is started. An unknown field is an error that
  * lists the valid ones, because a misspelled field would silently do nothing.
  */
-import { integerUpTo, type Schema } from '../../checkOptions';
-import { capabilities, type Capability } from '../../target';
+import { integerUpTo, type Schema } from '../checkOptions';
+import { capabilities, type Capability } from '../target';
 import { unitActions } from '../memberUnit';
 import { layoutOf, processCount, setupSchema, type PortLayout } from '../setupSchema';
 import { tlsFields, type ClientTls } from './clientTls';

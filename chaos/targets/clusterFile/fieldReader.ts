@@ -1,5 +1,5 @@
 /** Reads the typed fields of a cluster file, with errors that name the invalid field. */
-import { problemWith, type Schema } from '../../checkOptions';
+import { problemWith, type Schema } from '../checkOptions';
 
 /** A shell command line, or a program with its arguments. */
 export type CommandText = string | readonly string[];

@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 
 import { programOutput } from '../../../src/runtime/runProgram';
-import type { Address, NamedPorts } from '../../addresses';
+import type { Address, NamedPorts } from '../addresses';
 import type { MemberProgram, Placement } from '../clusterOptions';
 import { rolesOf, setupOf, type MemberLocation } from '../memberSetup';
 import { programEnvironment } from '../programEnvironment';

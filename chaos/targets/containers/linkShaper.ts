@@ -2,7 +2,7 @@
  * tc commands that make a pod's outgoing traffic slow or unreliable: an htb class per receiver,
  * with netem below it. Without netem, as in many small kernels, the receiver's filter adds loss.
  */
-import type { LinkShape } from '../../target';
+import type { LinkShape } from '../target';
 
 const DEVICE = 'dev eth0';
 /** Rate of the default class for unshaped traffic: more than any virtual interface carries. */

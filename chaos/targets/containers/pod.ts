@@ -5,8 +5,8 @@
  * cuts. With a fresh namespace it could reach all peers until the rules were restored. The pod also
  * provides the network tools, so the member can use any image.
  */
-import { TargetError } from '../../target';
-import { withTimeout } from '../../wait';
+import { TargetError } from '../target';
+import { withTimeout } from '../../waits/wait';
 import { linkCutters } from './linkCutter';
 import { PodLinks, probeTools } from './podLinks';
 import { openShell } from './podShell';

@@ -1,5 +1,5 @@
 /** Cuts and shapes the links of a Docker or Kubernetes pod through a shell in its namespace. */
-import { MachineLimit, type LinkShape } from '../../target';
+import { MachineLimit, type LinkShape } from '../target';
 import type { LinkCutter, PodTools } from './linkCutter';
 import {
   PROBE_TC_CLASSES,

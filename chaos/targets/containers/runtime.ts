@@ -11,8 +11,8 @@ import { networkInterfaces } from 'node:os';
 
 import type * as Testcontainers from 'testcontainers';
 
-import { TargetError } from '../../target';
-import { withTimeout } from '../../wait';
+import { TargetError } from '../target';
+import { withTimeout } from '../../waits/wait';
 import { tryReadFile } from '../systemFiles';
 import { dockerHostFromContext } from './dockerContext';
 

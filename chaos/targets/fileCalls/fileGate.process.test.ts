@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 
-import type { FileCall } from '../../intercepted';
-import { waitFor } from '../../wait';
+import type { FileCall } from '../intercepted';
+import { waitFor } from '../../waits/wait';
 import { isStopped, MemberProcess } from '../memberProcess';
 import { familyOf } from '../processFamily';
 import { FileGate, fileGateSkipReason, maskedName } from './fileGate';

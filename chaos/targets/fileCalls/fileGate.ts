@@ -13,8 +13,8 @@ import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 
 import { packageDirectory } from '../../../src/runtime/packageDirectory';
-import type { FileCallHandler, FileCallKind } from '../../intercepted';
-import { TargetError, type Capability } from '../../target';
+import type { FileCallHandler, FileCallKind } from '../intercepted';
+import { TargetError, type Capability } from '../target';
 import { programEnvironment } from '../programEnvironment';
 import { filterArguments, isSupportedArchitecture, type SystemCallName } from './filter';
 import type { HeldCall } from './heldCall';

@@ -1,5 +1,5 @@
 /** Builds the seccomp filter that stops a thread at each call that changes or syncs a file. */
-import type { FileCallKind } from '../../intercepted';
+import type { FileCallKind } from '../intercepted';
 
 type Architecture = 'x64' | 'arm64';
 

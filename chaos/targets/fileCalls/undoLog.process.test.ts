@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { drawLosses, everything, stateNamed, type DiskModel } from '../../../src/disk/crashState';
-import { Random } from '../../random';
+import { Random } from '../../stage/random';
 import { FileGate, fileGateSkipReason } from './fileGate';
 import { PERL_PRELUDE, runBehindGate } from './testing/scripts';
 import { UndoLog, type UndoLogOptions } from './undoLog';

@@ -20,7 +20,7 @@ import type {
   Unsynced,
   UnsyncedLog,
 } from '../../../src/disk/crashState';
-import { MachineLimit } from '../../target';
+import { MachineLimit } from '../target';
 import { argumentOf, descriptorPath, inodesInRange, writeOf, type HeldCall } from './heldCall';
 import { OpenInodes, pagesOf, pathOf, type OpenInode } from './inodes';
 import { explainsDirectory, inodeNumberAt, undo } from './undo';

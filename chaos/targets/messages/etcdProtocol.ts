@@ -13,7 +13,7 @@ import {
 } from 'node:http';
 import { pipeline } from 'node:stream';
 
-import type { MessageKind } from '../../intercepted';
+import type { MessageKind } from '../intercepted';
 import { FrameSplitter, VarintReader, type MessageRouter, type WireMessage } from './frames';
 
 /** The values of `MessageType` in raft.proto. */

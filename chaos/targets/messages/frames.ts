@@ -1,7 +1,7 @@
 /** What the decoders of the peer protocols share: frames, varints and the route of a message. */
 import { Transform, type TransformCallback } from 'node:stream';
 
-import type { MessageFields } from '../../intercepted';
+import type { MessageFields } from '../intercepted';
 
 /** A message whose sender and receiver are still member ids. */
 export type WireMessage = MessageFields<bigint>;

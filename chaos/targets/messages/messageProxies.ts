@@ -9,8 +9,8 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 
-import type { MessageHandler } from '../../intercepted';
-import { TargetError } from '../../target';
+import type { MessageHandler } from '../intercepted';
+import { TargetError } from '../target';
 import { etcdProxy } from './etcdProtocol';
 import type { FrameSplitter, MessageRouter, WireMessage } from './frames';
 import { isReferenceGreeting, referenceFilter } from './referenceProtocol';

@@ -4,7 +4,7 @@
  */
 import type { Readable } from 'node:stream';
 
-import type { MessageKind } from '../../intercepted';
+import type { MessageKind } from '../intercepted';
 import { FrameSplitter, VarintReader, type MessageRouter, type WireMessage } from './frames';
 
 const HEADER_BYTES = 4;

@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { EtcdClient } from '../../../src/client';
 import { EtcdProcess } from '../../../src/client/testing/etcdProcess';
 import { withProgram } from '../../../src/client/testing/withProgram';
-import { waitFor } from '../../wait';
+import { waitFor } from '../../waits/wait';
 import { Footprint } from './footprint';
 
 withProgram(describe, 'etcd', ['--version'])('the data of a run', () => {

@@ -8,8 +8,8 @@
  */
 import { OperationClient } from '../../../src/client';
 import { hasResponse } from '../../../reports';
-import { storeClient } from '../../storeClient';
-import { pause } from '../../wait';
+import { storeClient } from '../../targets/storeClient';
+import { pause } from '../../waits/wait';
 import type { Workload } from '..';
 import type { Quota } from './quota';
 import type { ClientSetting } from './watchingClients';

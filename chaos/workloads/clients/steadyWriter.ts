@@ -1,6 +1,6 @@
 /** A client that writes continuously, to measure how long writes stall. */
-import { ResponsiveTime } from '../../clock';
-import { pause } from '../../wait';
+import { ResponsiveTime } from '../../waits/clock';
+import { pause } from '../../waits/wait';
 import type { EtcdClient } from '../../../src/client';
 
 const WRITE_LIMIT_MS = 1_000;

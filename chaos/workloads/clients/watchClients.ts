@@ -8,8 +8,8 @@
  */
 import { FROM_KEY } from '../../../src/client';
 import type { WatchFilter, WatchLog, WatchRequest } from '../../../src/history';
-import { historyRevision } from '../../storeScope';
-import { pause } from '../../wait';
+import { historyRevision } from '../../targets/storeScope';
+import { pause } from '../../waits/wait';
 import { Watcher, WatcherGroup, type OpenLog, type WatcherOptions } from './watchingClients';
 import { responseOf, type StreamResponse } from './watchShapes';
 

@@ -7,10 +7,10 @@ import {
   type WatchStream,
 } from '../../../src/client';
 import type { WatchRequest, WatchResponse, HistoryRecorder, WatchLog } from '../../../src/history';
-import type { Random } from '../../random';
-import { storeClient } from '../../storeClient';
-import { rangeOfScope, revisionInStore, type StoreScope } from '../../storeScope';
-import type { Member, StoreAccess } from '../../target';
+import type { Random } from '../../stage/random';
+import { storeClient } from '../../targets/storeClient';
+import { rangeOfScope, revisionInStore, type StoreScope } from '../../targets/storeScope';
+import type { Member, StoreAccess } from '../../targets/target';
 import type { StreamResponse } from './watchShapes';
 
 /** What writing and watching clients both need. */

@@ -13,7 +13,7 @@ import {
   resources,
   shortenValue,
 } from '../../../src/kubernetes';
-import { pause } from '../../wait';
+import { pause } from '../../waits/wait';
 import {
   Watcher,
   WatcherGroup,

@@ -3,10 +3,10 @@
  * the others must keep serving. The leader must log the file name, and recover once its disk does.
  */
 import { readFileSync } from 'node:fs';
-import type { RunningCluster } from '../../../chaos/target';
+import type { RunningCluster } from '../../../chaos/targets/target';
 import { loopDiskSkipReason } from '../../../chaos/targets/loopDisk';
 import { referenceProcess } from '../../../chaos/targets/referenceProcess';
-import { waitFor } from '../../../chaos/wait';
+import { waitFor } from '../../../chaos/waits/wait';
 import { EtcdClient } from '../../client';
 import { untilOk } from '../../reference/server/testing/memberCluster';
 

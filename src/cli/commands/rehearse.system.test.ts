@@ -17,7 +17,7 @@ import { unshareCommand } from '../../../chaos/rehearsal/sealedNetwork';
 import { etcdProcess, findOnPath } from '../../../chaos/targets/etcdProcess';
 import { versionOf } from '../../../chaos/targets/binaryVersions';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
-import { waitFor } from '../../../chaos/wait';
+import { waitFor } from '../../../chaos/waits/wait';
 import { exitCodes } from '../../runtime/command/exitCodes';
 import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 

@@ -2,7 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 
 import { makeTarget, type TargetChoice } from '../../../chaos';
-import { TargetError } from '../../../chaos/target';
+import { TargetError } from '../../../chaos/targets/target';
 import { printsEtcdVersion } from '../../../chaos/targets/binaryVersions';
 import { findBinary, findOnPath } from '../../../chaos/targets/etcdProcess';
 import { withoutUsers } from '../../../chaos/targets/makeTarget';

@@ -204,7 +204,7 @@ function faultTable(): string {
 
 /** Lists the capabilities that only some clusters have; a doc comment says which clusters. */
 function capabilityTable(): string {
-  const restricted = membersOf('chaos/target.ts', 'capabilities').filter(optionalDocOf);
+  const restricted = membersOf('chaos/targets/target.ts', 'capabilities').filter(optionalDocOf);
   const rows = [...groupBy(restricted, docOf)].map(([doc, group]) => [
     codeList(group.map(nameOf)),
     doc,

@@ -4,7 +4,7 @@
  */
 import { counted, listed } from '../../../../src/basics/words';
 import { resumePaused } from '../../../faults/healing';
-import type { Random } from '../../../random';
+import type { Random } from '../../../stage/random';
 import { messageActions } from '../../faults/shapes';
 import type { Step, StepOf } from '../../format/plan';
 import type { StepOutcome } from '../outcome';

@@ -1,4 +1,4 @@
-import type { MessageFields, MessageKind } from '../../../intercepted';
+import type { MessageFields, MessageKind } from '../../../targets/intercepted';
 import { WireRules } from './wireRules';
 
 function message(kind: MessageKind, route: string, term: number, more = {}): MessageFields {

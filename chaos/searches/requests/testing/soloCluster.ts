@@ -9,7 +9,7 @@ import {
 import { SoloBackend } from '../../../../src/reference/server/services/testing/soloBackend';
 import type { MakeCluster } from '../../../stage';
 import { stubCluster, stubStatus } from '../../../stage/testing';
-import type { Capability, RunningCluster, UnexpectedExit } from '../../../target';
+import type { Capability, RunningCluster, UnexpectedExit } from '../../../targets/target';
 
 export interface SoloDefects {
   /** Whether the member loses its data at a restart. */

@@ -3,7 +3,7 @@
  * kernel does not support, or that would destroy data, is skipped with the reason.
  */
 import { isIPv4 } from 'node:net';
-import { TargetError } from '../../../target';
+import { TargetError } from '../../target';
 import { lacking, onThisMachine } from '../../abilities';
 import type { MissingReason, Reasons } from '../../clusterOptions';
 import type { PodTools } from '../../containers/linkCutter';

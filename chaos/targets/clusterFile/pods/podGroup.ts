@@ -2,8 +2,8 @@
  * Injects faults into members that run in pods with sidecars. A Kubernetes error is not held
  * against the store: the fault is reported as unsupported, with the reason, and no link stays cut.
  */
-import { TargetError, unsupportedReason, type Capability, type LinkShape } from '../../../target';
-import { waitUntil } from '../../../wait';
+import { TargetError, unsupportedReason, type Capability, type LinkShape } from '../../target';
+import { waitUntil } from '../../../waits/wait';
 import type { Abilities } from '../../abilities';
 import { needsNetem, type PodLinks } from '../../containers/podLinks';
 import type { UnitAction } from '../../memberUnit';

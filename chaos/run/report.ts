@@ -8,9 +8,9 @@ import {
   type PropertyResult,
   type RunReport,
   type TargetReport,
-} from '../reports';
-import { foldRuns, type NamedRun } from '../reports/foldRuns';
-import type { ChaosResult } from './options';
+} from '../../reports';
+import { foldRuns, type NamedRun } from '../../reports/foldRuns';
+import type { ChaosResult } from '../runners/options';
 
 export interface ReportOptions {
   readonly title: string;

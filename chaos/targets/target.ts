@@ -6,11 +6,11 @@
  * `capabilities` is skipped with the reason, and never passes silently.
  */
 
-import type { EtcdClientOptions } from '../src/client';
+import type { EtcdClientOptions } from '../../src/client';
 import type { MemberInfo, NamedPorts } from './addresses';
-import type { UnsyncedLog } from '../src/disk/crashState';
+import type { UnsyncedLog } from '../../src/disk/crashState';
 import type { FileCallHandler, MessageHandler } from './intercepted';
-import type { Transcript } from './reproduce/transcript';
+import type { Transcript } from '../reproduce/transcript';
 
 /**
  * The capabilities that a target can have, with their descriptions. If only some of the clusters

@@ -3,7 +3,7 @@
  * timers of this process or its disk are late, since a timeout then proves nothing about a store.
  */
 import { isLate, touchDisk } from './machine';
-import { Undecided } from './stage/errors';
+import { Undecided } from '../stage/errors';
 
 const LAP_MS = 100;
 /** The disk is probed only this often, so that a short wait does not slow a store down. */

@@ -1,8 +1,8 @@
 /** Options and result of a chaos run. */
-import type { FaultKind, NamedHistory, CheckResult, Series, TargetReport } from '../reports';
-import type { Fault } from './faults/fault';
-import type { Cluster } from './target';
-import type { Workload } from './workloads';
+import type { FaultKind, NamedHistory, CheckResult, Series, TargetReport } from '../../reports';
+import type { Fault } from '../faults/fault';
+import type { Cluster } from '../targets/target';
+import type { Workload } from '../workloads';
 
 export interface ChaosProgress {
   readonly phase: 'starting' | 'working' | 'healing' | 'reading back' | 'judging';

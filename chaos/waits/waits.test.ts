@@ -1,14 +1,14 @@
 /** Every wait for a store counts only responsive time, and still ends if the store stays silent. */
-import type { RequestOutcome } from '../src/client';
-import { Testbed } from './plans/ledger/testbed';
-import { Members } from './plans/run/members';
-import { Scene } from './plans/run/scene';
-import { Stage } from './stage';
-import { findHangs } from './stage/hangs';
-import { stubCluster, stubStatus } from './stage/testing';
-import { untilServes } from './suite/snapshots/leftBehind';
-import { untilReady } from './targets/clusterStart';
-import { VirtualMachine } from './testing/virtualMachine';
+import type { RequestOutcome } from '../../src/client';
+import { Testbed } from '../plans/ledger/testbed';
+import { Members } from '../plans/run/members';
+import { Scene } from '../plans/run/scene';
+import { Stage } from '../stage';
+import { findHangs } from '../stage/hangs';
+import { stubCluster, stubStatus } from '../stage/testing';
+import { untilServes } from '../suite/snapshots/leftBehind';
+import { untilReady } from '../targets/clusterStart';
+import { VirtualMachine } from '../testing/virtualMachine';
 import { pause, waitUntil, withTimeout } from './wait';
 
 const LIMIT_MS = 20_000;
