@@ -230,8 +230,7 @@ export class FakeBuild implements Build {
       signal.throwIfAborted();
       if (observer === undefined) return this.store.run(plan, options);
       // Both builds give the same response to the plans that are only recorded.
-      const call = () =>
-        Promise.resolve(observer.tap!({ path: '/etcdserverpb.KV/Range' } as never));
+      const call = () => Promise.resolve(observer.tap({ path: '/etcdserverpb.KV/Range' } as never));
       await observer.around(op.range('a'), op.range('a'), call as never);
       return { lines: [] } as never;
     };
