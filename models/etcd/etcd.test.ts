@@ -79,3 +79,36 @@ describe('the etcd model, given unusual or malformed responses,', () => {
     expect(verdictOf(putAt(2 ** 40))).toBe('ok');
   });
 });
+
+describe('two indeterminate writes that fit one watched revision', () => {
+  const guarded = (key: string) =>
+    op.txn({ compare: [op.compare(key, 'version', 0)], success: [op.put('b', '1')] });
+  const [putA, putB] = [op.put('a', '0'), op.put('b', '0')];
+
+  /** The lost writes are called first, and leave `value` in the key b at revisions 3 and 6. */
+  function verdictWith(lost: readonly TxnOperation[], value: string | undefined): string {
+    const known = [putB, putA, putB, putA];
+    const revisions = [2, 4, 5, 7];
+    const operations = [...lost, ...known].map(({ f, key, value: input }, id): Operation => {
+      const request = { id, process: id, f, key, input, call: 2 * id };
+      const rev = revisions[id - lost.length];
+      return rev === undefined
+        ? { ...request, output: undefined, outcome: 'info', return: Infinity }
+        : { ...request, output: {}, outcome: 'ok', return: 2 * id + 1, rev };
+    });
+    const watch = [
+      ...known.map(({ key }, i) => ({ rev: revisions[i]!, key, value: '0' })),
+      ...[3, 6].map((rev) => ({ rev, key: 'b', value })),
+    ].sort((a, b) => a.rev - b.rev);
+    return checkLinearizable({ meta: {}, operations, faults: [] }, etcd({ watch })).verdict;
+  }
+
+  it.each([
+    ['deletes', op.delete('b'), op.delete('a', { end: 'c' }), undefined],
+    ['transactions', guarded('z'), guarded('a'), '1'],
+  ])('are tried in both orders if they are different %s', (_, anyTime, onlyFirst, value) => {
+    expect(verdictWith([anyTime, onlyFirst], value)).toBe('ok');
+    expect(verdictWith([onlyFirst, anyTime], value)).toBe('ok');
+    expect(verdictWith([onlyFirst, onlyFirst], value)).toBe('fail');
+  });
+});

@@ -137,9 +137,20 @@ export class GapFiller {
     return best;
   }
 
-  /** Whether two candidate writes are interchangeable, because each changes only one key. */
+  /**
+   * Whether the choice between two candidates cannot matter later. It can for a delete, which may
+   * cover other keys, and for a write with a condition on other keys.
+   */
   private areEquivalent(a: number, b: number): boolean {
-    return [a, b].every((i) => this.store.possibleChanges(this.part.operations[i]!).length === 1);
+    const { store, part } = this;
+    const [one, other] = [part.operations[a]!, part.operations[b]!];
+    if (one.f === other.f && one.key === other.key && sameValue(one.input, other.input))
+      return true;
+    return [one, other].every((operation) => {
+      const changes = store.possibleChanges(operation);
+      const dependsOnOwnKey = store.found?.(operation) ?? !store.isConditional(operation);
+      return changes.length === 1 && changes[0]!.value !== undefined && dependsOnOwnKey;
+    });
   }
 
   private guess(rev: number): number | undefined {
