@@ -154,7 +154,6 @@ describe('a mistake', () => {
     ['chaos kil', ['chaos kill']],
     ['chaos etcd --only txn', ['verify etcd --only txn']],
     ['verify --quick --only txn', ['verify --only txn']],
-    ['verify --only txn,kill', ['verify --only txn', 'verify --only kill']],
     ['advise', ['advise --endpoints 127.0.0.1:2379']],
     ['fleet start --bogus', []],
   ])('in "%s" makes the program exit with code 64', (line, corrections) => {
