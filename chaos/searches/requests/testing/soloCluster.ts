@@ -36,6 +36,8 @@ const capabilities = new Set<Capability>(['kill', 'compaction']);
 
 class SoloMember extends SoloBackend {
   caughtUpAtMs = 0;
+  /** The line of a panic whose request has had its response. */
+  private dueLine: number | undefined;
 
   constructor(
     private readonly faults: SoloDefects,
@@ -45,6 +47,7 @@ class SoloMember extends SoloBackend {
   }
 
   override get view(): ReadView {
+    this.panicIfDue();
     const view = super.view;
     if (performance.now() < this.caughtUpAtMs) return new SoloBackend().view;
     if (this.faults.returnsEmptyRanges === true) {
@@ -70,8 +73,19 @@ class SoloMember extends SoloBackend {
     const line = panicsAt?.(userCommand);
     if (line !== undefined && answersFirst !== true) this.onEnd(line);
     const applied = await super.propose(command);
-    if (line !== undefined && answersFirst === true) setTimeout(this.onEnd, 20, line);
+    if (line !== undefined && answersFirst === true)
+      setImmediate(() => {
+        this.dueLine = line;
+        setTimeout(() => this.panicIfDue(), 20);
+      });
     return applied;
+  }
+
+  /** A fast machine ends a whole plan before the timer, so the next read brings the panic on. */
+  private panicIfDue(): void {
+    const line = this.dueLine;
+    this.dueLine = undefined;
+    if (line !== undefined) this.onEnd(line);
   }
 }
 
