@@ -9,9 +9,10 @@ export function announcer(print: (line: string) => void): Announce {
   return (test, results) => {
     for (const result of results) {
       if (result.verdict !== 'fail' || result.symptomOf !== undefined) continue;
-      const { title, aliases } = result.finding!;
-      // A defect with aliases was known before the run.
-      if (!titles.has(title) && aliases === undefined) print(`${test}: FOUND: ${title}`);
+      const { title, aliases, crash, planFile, plan } = result.finding!;
+      // A stored defect has aliases, and a search keeps no plan of a panic that is accepted.
+      const isKnown = aliases !== undefined || (crash && planFile && !plan);
+      if (!titles.has(title) && !isKnown) print(`${test}: FOUND: ${title}`);
       titles.add(title);
     }
   };

@@ -93,6 +93,15 @@ describe('a run of single tests', () => {
     expect(place.result().baseline!.findings).toMatchObject([{ outcome: 'regression' }]);
   });
 
+  it('announces a panic only until it is accepted', async () => {
+    using place = new Workplace();
+    const line = 'verify etcd --only explore --cases 20 --seed 1 --known known.yaml';
+    await place.crucible(`${line} --update-known`, buildWith([named('panic'), 1]));
+    expect(place.output).toContain('FOUND');
+    expect(await place.crucible(line, buildWith([named('panic'), 1]))).toBe(0);
+    expect(place.output).not.toContain('FOUND');
+  });
+
   it('lists a fix', async () => {
     using place = new Workplace();
     const old = buildWith([named('missed events'), 1]);
