@@ -139,6 +139,8 @@ export function regressionCount(report: Changes): string | undefined {
   const isOpen =
     report.baseline.findings.some(({ outcome }) => outcome === 'untried') ||
     report.properties?.some((result) => stateOf(result) === 'unknown');
+  if (report.baseline.findings.some(({ outcome }) => outcome === 'regression') && !isOpen)
+    return 'only accepted regressions';
   return isOpen ? 'no proven regression' : 'no regression';
 }
 

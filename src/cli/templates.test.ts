@@ -76,6 +76,11 @@ it.each([
   expect((await tell(storyOf(changed, old, { ...more, change: 'new' }), 1)).code).toBe(1);
 });
 
+it('the headline of a run with an accepted regression does not deny it', async () => {
+  const { output } = await tell(green['it is accepted, and listed as new']!, 1);
+  expect(output).toContain('Only accepted regressions against the baseline');
+});
+
 it('a failure that never recurs, and that nothing explains, is not decided', async () => {
   expect((await tell(storyOf('coded situation', 'nothing', { change: 'once' }), 1)).code).toBe(2);
 });
