@@ -138,3 +138,10 @@ it('a timeout costs the baseline one run, unless it recurs', async () => {
   const hang = await compare(failsAt('compact'), failsAt(), [[compact]], options);
   expect(hang.found).toEqual(['only compact']);
 });
+
+it('a timeout that was confirmed is not dismissed because its later runs pass', async () => {
+  let count = 0;
+  const race: StubDefect = () => ('x.xx'[count++] === 'x' ? 'wrong' : undefined);
+  const options = { failure: { ...loss, isTimeout: true } };
+  expect((await compare(race, failsAt(), [[compact]], options)).found).toEqual([' compact']);
+});

@@ -208,7 +208,9 @@ export class Triage {
     );
     // An exit without a panic may have no stored plan, and be accepted by its name alone.
     const mayBeNamed = failure.crash && !failure.crash.isPanic && earlier?.accepted?.length;
-    await work.confirm(Boolean(race ?? mayBeNamed));
+    // The comparison of builds may have confirmed a timeout, which a second try could dismiss.
+    if (work.outcome !== 'confirmed' || work.replays.runs === 0)
+      await work.confirm(Boolean(race ?? mayBeNamed));
     if (work.outcome !== 'confirmed') return this.settle(work, source);
     const recurs = work.replays.failures > 0;
     if (!recurs && race !== undefined) return repeat(race);
