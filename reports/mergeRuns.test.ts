@@ -141,3 +141,13 @@ test('a check has the same JUnit name whether its scenario ran alone or with oth
   expect(junitName).toBe('classname="crucible.etcd-3-4" name="kill/alive: No member ends"');
   expect(casesOf({ ...sampleReport(), properties: [prefixedResult] })).toEqual([junitName]);
 });
+
+it('a merged report lists what each shard could run only on the baseline', async () => {
+  const runs = ['kill', 'lag'].map((name) =>
+    storeRun(name, {
+      baseline: { ...inContainers, findings: [], responses: [], onlyOnBaseline: ['tls', name] },
+    }),
+  );
+  const { baseline } = await mergeRuns(runs, join(root, 'out'));
+  expect(baseline!.onlyOnBaseline).toEqual(['tls', 'kill', 'lag']);
+});

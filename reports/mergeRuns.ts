@@ -222,13 +222,14 @@ function mergedChanges(inputs: readonly MergeInput[]): Pick<RunReport, 'replays'
   );
   const compared = inputs.flatMap(({ report }) => report.baseline ?? []);
   const findings = compared.flatMap((one) => one.findings);
+  const onlyOnBaseline = [...new Set(compared.flatMap((one) => one.onlyOnBaseline ?? []))];
   const bySignature = new Map(
     compared.flatMap((one) => one.responses).map((one) => [one.signature, one]),
   );
   return {
     ...(replays.length > 0 && { replays }),
     ...(compared[0] && {
-      baseline: { ...compared[0], findings, responses: [...bySignature.values()] },
+      baseline: { ...compared[0], findings, responses: [...bySignature.values()], onlyOnBaseline },
     }),
   };
 }
