@@ -314,11 +314,15 @@ export function overallVerdict(
   return worst ?? (isComplete && states.includes('known') ? 'ok' : 'unknown');
 }
 
+export function hasVerdict({ verdict }: Pick<PropertyResult, 'verdict'>): boolean {
+  return verdict === 'ok' || verdict === 'fail';
+}
+
 /** Whether a run has inconclusive checks and none that passed or failed. */
 export function hasNoVerdict(
   properties: readonly Pick<PropertyResult, 'verdict' | 'known'>[],
 ): boolean {
-  const isConclusive = properties.some(({ verdict }) => verdict === 'ok' || verdict === 'fail');
+  const isConclusive = properties.some(hasVerdict);
   return !isConclusive && properties.some(({ verdict }) => verdict === 'unknown');
 }
 

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 
 import { writeReports, type PropertyResult, type RunReport } from '../../reports';
 import { defectsListedFor, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import { hasVerdict } from '../../reports/runReport';
 import { groupBy } from '../../src/basics/lists';
 import { isInternalError } from '../../src/basics/internalError';
 import { readPlan } from '../plans/format/planFile';
@@ -15,13 +16,7 @@ import { BASELINE_SECONDS_MIN, stageShares, type TimeLeft } from '../run/budget'
 import type { Build } from '../run/build';
 import { collect } from '../run/collect';
 import type { Suite } from '../run/select';
-import {
-  hasVerdict,
-  runTests,
-  type Repeatable,
-  type SessionOptions,
-  type Tested,
-} from '../run/test';
+import { runTests, type Repeatable, type SessionOptions, type Tested } from '../run/test';
 import { OutOfTime } from '../stage/errors';
 import { withoutUsers } from '../targets/makeTarget';
 import { lostFeatures, undrawnOn } from './lostFeatures';

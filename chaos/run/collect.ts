@@ -3,12 +3,13 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 
 import type { PropertyResult, RunReport } from '../../reports';
+import { hasVerdict } from '../../reports/runReport';
 import { firstResult } from '../../src/basics/lists';
 import { emptyReport, reportOf } from './report';
 import { withExplanations } from './explanations';
 import { fullRunNote, stepNotes } from './quickNotes';
 import type { Suite } from './select';
-import { hasVerdict, type SessionOptions, type Tested } from './test';
+import { type SessionOptions, type Tested } from './test';
 
 export function titleOf({ preset, tests }: Suite, store: string): string {
   if (preset !== 'chaos') return `verify ${store}`;

@@ -25,7 +25,7 @@ export type Precedent = 'shown' | 'listed' | undefined;
 export interface Question {
   /** Runs the test once more. `number` counts the runs on that build, from 0. */
   readonly again: (role: Role, number: number) => Promise<Recurrence>;
-  /** Whether an undecided failure is worth more runs. */
+  /** Whether an inconclusive comparison is worth more runs. */
   readonly goesOn: (tallies: Tallies) => boolean | Promise<boolean>;
   /** Default: the other build must show the failure itself. */
   readonly precedent?: () => Precedent;
@@ -48,7 +48,7 @@ const FAR_WORSE_FACTOR = 10;
 const LIKELIHOOD_RATIO_MIN = 30;
 /** It would take hundreds of runs to rule out a rise to a rate below these percentages. */
 const lowestPercents = { usual: 20, listed: 40 };
-/** A failure that is undecided after this many runs is rare, and gets more of them at once. */
+/** A failure that needs more runs than this is rare, and gets more of them at once. */
 const RARE_RUNS = 9;
 /** A build is given up once this many more of its runs lack a verdict than have one. */
 const DOUBTS_MAX = 4;

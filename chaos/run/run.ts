@@ -5,13 +5,15 @@ import { withKnown, type KnownFailure, type RunReport, type TargetReport } from 
 import type { Replay } from '../../reports/changes';
 import { checkIdOf } from '../../reports/checkNames';
 import { listedDefectOf, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import { today } from '../../reports/knownLines';
+import { hasVerdict } from '../../reports/runReport';
 import { openComparison, type Accept, type Baseline } from '../baseline/comparison';
 import { announcer } from '../schedule/announcer';
 import { startClock } from './budget';
 import { collect } from './collect';
 import { situationsTest } from './kinds/situations';
 import type { Suite } from './select';
-import { hasVerdict, runTests, silence, type SessionOptions, type Tested } from './test';
+import { runTests, silence, type SessionOptions, type Tested } from './test';
 
 export interface RunOptions extends Omit<SessionOptions, 'other' | 'announce' | 'runsScripts'> {
   /** The command that repeats the run. */
@@ -29,8 +31,7 @@ export async function run(suite: Suite, options: RunOptions): Promise<RunReport>
   const accept: Accept = (report) => {
     const target =
       report.target.version === undefined ? (seen.store ?? report.target) : report.target;
-    const today = new Date().toISOString().slice(0, 10);
-    return withKnown({ ...report, target, notes: [] }, known ?? [], today).properties;
+    return withKnown({ ...report, target, notes: [] }, known ?? [], today()).properties;
   };
 
   // Open both builds, so that each failure can be tried on the baseline as soon as it shows.

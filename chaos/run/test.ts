@@ -29,7 +29,7 @@ export interface Outcome extends Partial<Pick<RunReport, 'notes' | 'faults'>> {
   readonly checks?: readonly CheckResult[];
   /** The runs whose histories go into the report, with their checks. */
   readonly runs?: readonly ChaosResult[];
-  /** Unlike the notes, these do more than describe the work. */
+  /** Notes that even a short list of findings shows, unlike those on the work. */
   readonly warnings?: readonly string[];
   readonly validated?: Validated;
   /** What kept a workload from running. */
@@ -91,7 +91,7 @@ export interface Schedule {
   readonly tests: readonly Test[];
   /** Returns the order of the first slices, if the run is breadth first. Default: it is not. */
   readonly partsWithin?: (deadlineSeconds: number | undefined) => readonly string[] | undefined;
-  /** Whether the tests run one at a time, and each says when it has ended. Default false. */
+  /** Whether the tests run one at a time, and each prints its own result. Default false. */
   readonly isSerial?: boolean;
 }
 
@@ -101,10 +101,6 @@ export interface Tested extends Outcome {
 }
 
 export const silence: Progress = { update: () => undefined, line: () => undefined };
-
-export function hasVerdict({ verdict }: PropertyResult): boolean {
-  return verdict === 'ok' || verdict === 'fail';
-}
 
 /** After an interrupt or at the deadline, the outcomes have the results so far. */
 export async function runTests(
