@@ -1,4 +1,4 @@
-# Run in this folder, with node_modules/.bin in PATH: `buf generate` (see README.md).
+# `npm run generate` reads this file (see README.md).
 version: v2
 clean: true
 plugins:

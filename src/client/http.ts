@@ -1,5 +1,5 @@
 /** Sends one plain HTTP request to a server's client address, with the client's TLS credentials. */
-import { request as plainRequest } from 'node:http';
+import { request as plainRequest, type Agent } from 'node:http';
 import { request as secureRequest } from 'node:https';
 import type { TlsOptions } from './tlsCredentials';
 
@@ -15,6 +15,11 @@ export interface HttpOptions {
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly responseBytesMax?: number;
+  /** Gets the body so far, for a response that may never end. */
+  readonly onText?: (text: string) => void;
+  /** Keeps connections open. Default: each request has its own. */
+  readonly agent?: Agent;
+  readonly signal?: AbortSignal;
 }
 
 export interface HttpResponse {
@@ -23,17 +28,25 @@ export interface HttpResponse {
   readonly date: string | undefined;
 }
 
+/** Returns the client's credentials as Node's own modules take them. */
+export function tlsSettingsOf({ rootCerts, certChain, privateKey, serverName }: TlsOptions = {}) {
+  return {
+    ca: rootCerts,
+    cert: certChain,
+    key: privateKey,
+    ...(serverName && { servername: serverName }),
+  };
+}
+
 export function sendHttp(url: URL, options: HttpOptions): Promise<HttpResponse> {
   const { tls, timeoutMs: timeout, body, headers, responseBytesMax = BODY_BYTES_MAX } = options;
   const settings = {
-    ca: tls?.rootCerts,
-    cert: tls?.certChain,
-    key: tls?.privateKey,
-    servername: tls?.serverName,
+    ...tlsSettingsOf(tls),
     method: body === undefined ? 'GET' : 'POST',
-    agent: false,
+    agent: options.agent ?? false,
     timeout,
     headers,
+    signal: options.signal,
   };
   const given = Object.entries(settings).filter(([, value]) => value !== undefined);
   const send = url.protocol === 'https:' ? secureRequest : plainRequest;
@@ -44,6 +57,7 @@ export function sendHttp(url: URL, options: HttpOptions): Promise<HttpResponse> 
       response.setEncoding('utf8');
       response.on('data', (chunk: string) => {
         text += chunk;
+        options.onText?.(text);
         if (text.length > responseBytesMax) request.destroy(new Error('the response is too large'));
       });
       response.on('end', () => resolve({ status, text, date: response.headers.date }));

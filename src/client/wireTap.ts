@@ -24,6 +24,27 @@ export function rpcOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
+/** What a call has received so far. */
+export interface WireCall {
+  readonly rpc: string;
+  messages: unknown[];
+  error?: Failure | undefined;
+}
+
+/** Returns a tap that announces each call at its start, and then fills it in. */
+export function collectingTap(onCall: (call: WireCall) => unknown): WireTap {
+  return ({ path }) => {
+    const call: WireCall = { rpc: rpcOf(path), messages: [] };
+    onCall(call);
+    return {
+      onRequest: () => undefined,
+      onResponse: (message) => void call.messages.push(message),
+      // Our own client cancels the streams that it no longer needs.
+      onEnd: (error) => (call.error = error?.code === 'cancelled' ? undefined : error),
+    };
+  };
+}
+
 export function bothTaps(one: WireTap | undefined, other: WireTap): WireTap {
   return (start) => {
     const calls = [one?.(start), other(start)];
