@@ -24,6 +24,7 @@ import { Recordings } from './recordings';
 import { RequestLog } from './requestLog';
 import { traceOf, describeSent, type TraceStep, type StepMark } from './trace';
 import type { WrittenState } from './writtenState';
+import type { WireTap } from '../../src/client/wireTap';
 
 export type ComparedKeys = 'all' | 'kubernetes';
 
@@ -138,11 +139,11 @@ export class Session {
   }
 
   /** Creates another client with its own connections. The client is closed with the stage. */
-  connect({ isRecorded = true } = {}): EtcdClient {
+  connect({ isRecorded = true, tap }: { isRecorded?: boolean; tap?: WireTap } = {}): EtcdClient {
     const { signal } = this.closing;
     signal.throwIfAborted();
     const { timeoutMs = TIMEOUT_MS_DEFAULT } = this.options;
-    const client = clientOf(this.cluster, { timeoutMs });
+    const client = clientOf(this.cluster, { timeoutMs }, tap);
     if (isRecorded)
       signal.addEventListener('abort', this.requests.observe(client, this.recorder, this.names));
     this.restartCheck?.written.observe(client);

@@ -1,6 +1,6 @@
 /**
- * Generates a CA for one run, and one certificate that all members share. Node can sign but not
- * create certificates, so the few X.509 structures needed are encoded here (DER, RFC 5280).
+ * Generates a CA for one run, and the certificates of its members and clients. Node can sign but
+ * not create them, so the few X.509 structures needed are encoded here (DER, RFC 5280).
  */
 import { generateKeyPairSync, randomBytes, sign, type KeyObject } from 'node:crypto';
 import { isIPv4 } from 'node:net';
@@ -15,6 +15,8 @@ export interface RunCertificates {
   readonly client?: { readonly cert: string; readonly key: string };
 }
 
+/** The common name of the certificate that all members share. */
+export const MEMBER_NAME = 'crucible member';
 const DAY_MS = 24 * 60 * 60 * 1_000;
 /** Days for which a certificate is valid before and after now, for long runs and clock jumps. */
 const VALID_DAYS = 30;
@@ -42,75 +44,115 @@ const extensions = {
   purpose: '551d25',
 };
 
-/** Generates a CA and certificates. `hosts` are member addresses in addition to loopback. */
+export interface IssueOptions {
+  /** The host names and addresses for which it is valid. Default: those of the loopback. */
+  readonly hosts?: readonly string[];
+  readonly isExpired?: boolean;
+  /** Whether it is on the CA's revocation list. */
+  readonly isRevoked?: boolean;
+  readonly isOnlyForServers?: boolean;
+}
+
+const CA_NAME = 'crucible authority';
+const loopback = ['127.0.0.1', 'localhost'];
+const algorithm = der(tags.sequence, ecdsaWithSha256);
+
+export class CertificateAuthority {
+  /** The CA's own certificate. */
+  readonly cert: string;
+  private readonly keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  private readonly revokedSerials: Buffer[] = [];
+
+  constructor(private readonly now = Date.now()) {
+    const constraint = der(tags.sequence, der(tags.boolean, Buffer.from([0xff])));
+    this.cert = this.certificate(CA_NAME, this.keys.publicKey, {}, [
+      extension(extensions.constraints, constraint),
+      // The key may sign certificates and revocation lists.
+      extension(extensions.keyUsage, der(tags.bits, Buffer.from([1, 0x06]))),
+    ]);
+  }
+
+  issue(name: string, options: IssueOptions = {}): Pick<RunCertificates, 'cert' | 'key'> {
+    const { hosts = loopback, isOnlyForServers } = options;
+    const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+    const altNames = hosts.map((host) =>
+      isIPv4(host)
+        ? der(0x87, Buffer.from(host.split('.').map(Number)))
+        : der(0x82, Buffer.from(host)),
+    );
+    const purposes = isOnlyForServers ? serverAndClient.slice(0, 1) : serverAndClient;
+    const cert = this.certificate(name, publicKey, options, [
+      extension(extensions.names, der(tags.sequence, ...altNames)),
+      extension(extensions.purpose, der(tags.sequence, ...purposes)),
+    ]);
+    return { cert, key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
+  }
+
+  /** Returns the list as DER, the only encoding that every etcd release reads. */
+  revocationList(): Buffer {
+    const since = this.time(-VALID_DAYS);
+    const entries = this.revokedSerials.map((serial) => der(tags.sequence, serial, since));
+    const version = der(tags.integer, Buffer.from([1]));
+    const validity = [since, this.time(VALID_DAYS)];
+    return this.signed(
+      version,
+      algorithm,
+      nameOf(CA_NAME),
+      ...validity,
+      der(tags.sequence, ...entries),
+    );
+  }
+
+  private certificate(
+    subject: string,
+    publicKey: KeyObject,
+    { isExpired, isRevoked }: IssueOptions,
+    extensionList: readonly Buffer[],
+  ): string {
+    // The serial must be positive and full length, so its first byte is between 1 and 0x7f.
+    const serial = der(tags.integer, Buffer.from([0x40]), randomBytes(15));
+    if (isRevoked) this.revokedSerials.push(serial);
+    const version = der(0xa0, der(tags.integer, Buffer.from([2])));
+    const bytes = this.signed(
+      version,
+      serial,
+      algorithm,
+      nameOf(CA_NAME),
+      der(tags.sequence, this.time(-VALID_DAYS), this.time(isExpired ? -1 : VALID_DAYS)),
+      nameOf(subject),
+      publicKey.export({ type: 'spki', format: 'der' }),
+      der(0xa3, der(tags.sequence, ...extensionList)),
+    );
+    const lines = bytes
+      .toString('base64')
+      .match(/.{1,64}/g)!
+      .join('\n');
+    return `-----BEGIN CERTIFICATE-----\n${lines}\n-----END CERTIFICATE-----\n`;
+  }
+
+  private signed(...fields: readonly Buffer[]): Buffer {
+    const content = der(tags.sequence, ...fields);
+    const signature = sign('sha256', content, this.keys.privateKey);
+    return der(tags.sequence, content, algorithm, der(tags.bits, Buffer.from([0]), signature));
+  }
+
+  private time(daysFromNow: number): Buffer {
+    return derTime(this.now + daysFromNow * DAY_MS);
+  }
+}
+
+/** Generates the certificates of a run. `hosts` are member addresses in addition to loopback. */
 export function makeCertificates(
   now = Date.now(),
   user?: string,
   hosts: readonly string[] = [],
+  ca = new CertificateAuthority(now),
 ): RunCertificates {
-  const caKeys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const memberKeys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const signer = { name: 'crucible authority', key: caKeys.privateKey, now };
-  const caConstraint = der(tags.sequence, der(tags.boolean, Buffer.from([0xff])));
-  const ca = certificate(signer, signer.name, caKeys.publicKey, [
-    extension(extensions.constraints, caConstraint),
-    // Key usage: certificate signing.
-    extension(extensions.keyUsage, der(tags.bits, Buffer.from([2, 0x04]))),
-  ]);
-  const altNames = ['127.0.0.1', 'localhost', ...hosts].map((host) =>
-    isIPv4(host)
-      ? der(0x87, Buffer.from(host.split('.').map(Number)))
-      : der(0x82, Buffer.from(host)),
-  );
-  const cert = certificate(signer, 'crucible member', memberKeys.publicKey, [
-    extension(extensions.names, der(tags.sequence, ...altNames)),
-    extension(extensions.purpose, der(tags.sequence, ...serverAndClient)),
-  ]);
-  const key = toPem(memberKeys.privateKey);
-  if (user === undefined) return { ca, cert, key };
-  const client = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const clientCert = certificate(signer, user, client.publicKey, [
-    extension(extensions.purpose, der(tags.sequence, ...serverAndClient)),
-  ]);
-  return { ca, cert, key, client: { cert: clientCert, key: toPem(client.privateKey) } };
-}
-
-function toPem(key: KeyObject): string {
-  return key.export({ type: 'pkcs8', format: 'pem' }).toString();
-}
-
-interface Signer {
-  readonly name: string;
-  readonly key: KeyObject;
-  readonly now: number;
-}
-
-function certificate(
-  { name, key, now }: Signer,
-  subject: string,
-  publicKey: KeyObject,
-  extensionList: readonly Buffer[],
-): string {
-  const algorithm = der(tags.sequence, ecdsaWithSha256);
-  // The serial must be positive and full length, so its first byte is between 1 and 0x7f.
-  const serial = Buffer.concat([Buffer.from([0x40]), randomBytes(15)]);
-  const version = der(0xa0, der(tags.integer, Buffer.from([2])));
-  const validity = [now - VALID_DAYS * DAY_MS, now + VALID_DAYS * DAY_MS].map(derTime);
-  const content = der(
-    tags.sequence,
-    version,
-    der(tags.integer, serial),
-    algorithm,
-    nameOf(name),
-    der(tags.sequence, ...validity),
-    nameOf(subject),
-    publicKey.export({ type: 'spki', format: 'der' }),
-    der(0xa3, der(tags.sequence, ...extensionList)),
-  );
-  const signature = der(tags.bits, Buffer.from([0]), sign('sha256', content, key));
-  const base64 = der(tags.sequence, content, algorithm, signature).toString('base64');
-  const lines = base64.match(/.{1,64}/g)!.join('\n');
-  return `-----BEGIN CERTIFICATE-----\n${lines}\n-----END CERTIFICATE-----\n`;
+  return {
+    ca: ca.cert,
+    ...ca.issue(MEMBER_NAME, { hosts: [...loopback, ...hosts] }),
+    ...(user !== undefined && { client: ca.issue(user) }),
+  };
 }
 
 function extension(id: string, value: Buffer): Buffer {

@@ -6,6 +6,7 @@ import type { CompanionOptions, RunningCompanions } from './clusterFile/companio
 import type { CustomStoreOptions } from './customStore';
 import type { MemberFiles, MemberLocation, MemberSetup } from './memberSetup';
 import type { PlacedMember } from './runningMembers';
+import type { CertificateAuthority } from './certificates';
 
 /** Options shared by process and container clusters. */
 export interface StartedClusterOptions extends CustomStoreOptions {
@@ -66,6 +67,8 @@ export interface ProcessClusterOptions extends StartedClusterOptions {
   readonly known?: Reasons;
   /** The user that clients authenticate as with a TLS certificate. Default: no certificate. */
   readonly certifiedUser?: string;
+  /** The CA that issues the cluster's certificates. Default: a new one. */
+  readonly authority?: CertificateAuthority;
   /** Populates a member's data directory before its first start. Default: it starts empty. */
   readonly fillData?: (place: DataLocation) => Promise<void>;
   /** Runs the members under libfaketime, if it is installed. Default false. */

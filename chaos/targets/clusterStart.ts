@@ -88,7 +88,7 @@ export abstract class StartedCluster<Options extends StartedClusterOptions> impl
   protected readonly isTemporary: boolean;
 
   constructor(
-    protected readonly options: Options,
+    readonly options: Options,
     runtime: Pick<ClusterDescription, 'how' | 'isInContainers'>,
     abilities: Abilities,
   ) {

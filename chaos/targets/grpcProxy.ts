@@ -1,7 +1,7 @@
-/** Puts etcd's gRPC proxy in front of a cluster's first member. */
+/** Puts etcd's gRPC proxy in front of one member of a cluster. */
 import { dirname, join } from 'node:path';
 
-import { TargetError, type Cluster, type RunningCluster } from './target';
+import { TargetError, type Cluster, type Member, type RunningCluster } from './target';
 import { waitFor } from '../waits/wait';
 import { afterStart, withOverrides, START_ATTEMPTS_MAX } from './clusterStart';
 import { freePorts } from './freePorts';
@@ -18,22 +18,30 @@ const READY_LIMIT_MS = 30_000;
  * status queries still go to the member itself.
  */
 export function behindGrpcProxy(cluster: Cluster, command: string): Cluster {
-  return afterStart(cluster, (running, signal) => startProxy(running, command, signal));
+  return afterStart(cluster, (running, signal) => startProxy(running, { command, signal }));
 }
 
-async function startProxy(
+interface ProxyOptions {
+  readonly command: string;
+  readonly signal: AbortSignal | undefined;
+  /** The member behind the proxy. Default: the first. */
+  readonly member?: Member;
+  /** More flags. A cluster with TLS needs those for certificates. Default none. */
+  readonly flags?: readonly string[];
+}
+
+export async function startProxy(
   running: RunningCluster,
-  command: string,
-  signal: AbortSignal | undefined,
+  { command, signal, member = running.members()[0]!, flags = [] }: ProxyOptions,
 ): Promise<RunningCluster> {
+  const { tls } = running.access;
   running.transcript?.endAt('the gRPC proxy');
-  const member = running.members()[0]!;
   const logFile = join(dirname(running.log(member.name)!), `${NAME}.log`);
   const marker = `${running.dataDirectory!(member.name)}-${NAME}`;
   // Another process can take the free port first, so a proxy that exits is started again.
   for (let attempt = 1; ; attempt += 1) {
     const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-    const clientUrl = `http://${address}`;
+    const clientUrl = `${tls ? 'https' : 'http'}://${address}`;
     const argv = [
       NAME,
       'start',
@@ -41,10 +49,11 @@ async function startProxy(
       `--listen-addr=${address}`,
       `--advertise-client-url=${clientUrl}`,
       `--data-dir=${marker}`,
+      ...flags,
     ];
     const unit = new MemberProcess({ name: NAME, command, argv, environment: {}, marker, logFile });
     await unit.start();
-    using probe = new MemberProbe(clientUrl);
+    using probe = new MemberProbe(clientUrl, tls && { tls });
     const hasSettled = async () => unit.state === 'down' || (await probe.status());
     try {
       await waitFor(hasSettled, { what: 'the gRPC proxy', limitMs: READY_LIMIT_MS, signal });
@@ -52,16 +61,21 @@ async function startProxy(
       await unit.killUnlessDown();
       throw error;
     }
-    if (unit.state !== 'down') return withProxy(running, unit, clientUrl);
+    if (unit.state !== 'down') return withProxy(running, unit, { ...member, clientUrl });
     if (attempt < START_ATTEMPTS_MAX) continue;
     const reason = whyExited(unit.logTail());
     throw new TargetError('notCapable', `${command} ${NAME} does not start: ${reason}`);
   }
 }
 
-function withProxy(running: RunningCluster, unit: MemberProcess, url: string): RunningCluster {
+function withProxy(
+  running: RunningCluster,
+  unit: MemberProcess,
+  { name: proxied, clientUrl }: Member,
+): RunningCluster {
   return withOverrides(running, {
-    members: () => running.members().map((one, i) => (i === 0 ? { ...one, clientUrl: url } : one)),
+    members: () =>
+      running.members().map((one) => (one.name === proxied ? { ...one, clientUrl } : one)),
     unexpectedExits: () => [...running.unexpectedExits(), ...unit.unexpectedExits],
     log: (name) => (name === NAME ? unit.logFile : running.log(name)),
     [Symbol.asyncDispose]: async () => {

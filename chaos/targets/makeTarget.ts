@@ -68,7 +68,14 @@ export type TargetChoice =
   | ({ readonly kind: 'endpoints' } & EndpointsOptions);
 
 type FaultOption = 'disks' | 'diskBytes' | 'fakeClock' | 'fileCalls' | 'partitions' | 'messages';
-type SharedOption = FaultOption | 'memberCount' | 'electionMs' | 'tls' | 'cheapHashes' | 'upgraded';
+type TlsOption = 'tls' | 'certifiedUser' | 'authority';
+type SharedOption =
+  | FaultOption
+  | TlsOption
+  | 'memberCount'
+  | 'electionMs'
+  | 'cheapHashes'
+  | 'upgraded';
 
 /** The cluster options that a test requests. A target ignores those it does not support. */
 export interface TargetOptions extends VersionedOptions, Pick<EtcdProcessOptions, SharedOption> {
@@ -82,6 +89,8 @@ export interface TargetOptions extends VersionedOptions, Pick<EtcdProcessOptions
   readonly electionTicks?: number;
   /** Whether a store written in Go may use more memory, to start with less CPU. Default false. */
   readonly cheapStarts?: boolean;
+  /** Whether a Go store uses one core, which makes single requests cheaper. Default false. */
+  readonly oneCore?: boolean;
   /** Whether etcd accepts a new member within seconds of a restart. Default false. */
   readonly quickChanges?: boolean;
   /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
@@ -138,6 +147,7 @@ async function buildTarget(
   const heartbeatMs = electionMs && electionMs / electionTicks;
   const environment = {
     ...(options.cheapStarts && { GOGC: process.env['GOGC'] ?? '400' }),
+    ...(options.oneCore && { GOMAXPROCS: '1' }),
     ...('environment' in choice && choice.environment),
   };
   // Do not pass `catchUpEntries` to etcd: it keeps 5,000, and had no flag for it up to 3.5.13.

@@ -59,9 +59,10 @@ const KILL_AGAIN_MS = 50;
 const EXIT_POLL_MS = hasProc() ? 50 : 500;
 
 export class MemberProcess extends MemberUnit {
-  /** The program of the next start, and its arguments. */
+  /** The program of the next start, with its arguments and variables. */
   command: string;
   argv: readonly string[];
+  environment: Program['environment'];
   private child: Launched | undefined;
   private starting: Promise<void> | undefined;
   private logSupervision: Disposable | undefined;
@@ -73,6 +74,7 @@ export class MemberProcess extends MemberUnit {
     super(options.name, options.logFile);
     this.argv = options.argv;
     this.command = options.command;
+    this.environment = options.environment;
     this.unwrittenFiles = options.files ?? new Map();
   }
 
@@ -108,7 +110,8 @@ export class MemberProcess extends MemberUnit {
   }
 
   private async spawn(): Promise<void> {
-    const { name, environment, marker, logFile, gate, workingDirectory } = this.options;
+    const { environment } = this;
+    const { name, marker, logFile, gate, workingDirectory } = this.options;
     const [command = '', ...argv] = [...(gate?.prefix() ?? []), this.command, ...this.argv];
     const program = { command: this.command, argv: this.argv, environment, workingDirectory };
     this.options.onAction?.({ type: 'start', program });

@@ -11,8 +11,14 @@ import { join } from 'node:path';
 
 import { unsupportedPlatformReason } from '../../src/basics/platforms';
 import { servesGateway } from '../reproduce/gateway';
-import { Transcript } from '../reproduce/transcript';
-import { MachineLimit, type FlagChoices, type RunningCluster } from './target';
+import { Transcript, type Program } from '../reproduce/transcript';
+import {
+  MachineLimit,
+  TargetError,
+  type Cluster,
+  type FlagChoices,
+  type RunningCluster,
+} from './target';
 import { processAbilities } from './abilities';
 import {
   etcdFlags,
@@ -24,7 +30,7 @@ import {
 } from './clusterStart';
 import { acceptsFlag, helpOf } from './binaryVersions';
 import { RunningCompanions } from './clusterFile/companions';
-import type { ProcessClusterOptions } from './clusterOptions';
+import type { Placement, ProcessClusterOptions } from './clusterOptions';
 import { hasLostPort } from './exitReason';
 import { clockEnvironment, clockOffset } from './fakeClock';
 import { gateFor } from './fileCalls/fileGate';
@@ -130,10 +136,12 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       options.companions &&
       (await RunningCompanions.start({ ...options.companions, ...wait, names, directory }));
     const token = `crucible-${randomUUID()}`;
-    const { certifiedUser: user } = options;
+    const { certifiedUser: user, authority } = options;
     const isSecure = options.tls === true || user !== undefined;
     const hosts = options.samePorts ? [SECOND_HOST] : [];
-    const tls = isSecure ? await writeCertificates(directory, { user, hosts }) : undefined;
+    const tls = isSecure
+      ? await writeCertificates(directory, { user, hosts, authority })
+      : undefined;
     const transcript = new Transcript(options.target === 'etcd');
     const layout: ProcessLayout = { directory, locations, token, companions, tls, transcript };
     const placed: PlacedProcess[] = [];
@@ -200,9 +208,7 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       if (own.index === 0 && !isHelper)
         transcript.startup = { isOneByOne: options.oneByOne === true, init: fromFile?.initProgram };
       const texts = [...(fromFile?.argv ?? argv), ...contents.values()];
-      const socksPort = new RegExp(`\\b${own.socksPort}\\b`);
-      if (own.socksPort !== undefined && texts.some((text) => socksPort.test(text)))
-        transcript.endAt('a SOCKS proxy');
+      if (usesSocks(own, texts)) transcript.endAt('a SOCKS proxy');
       unit = new MemberProcess({
         ...(fromFile ?? { command, argv }),
         files: contents,
@@ -228,12 +234,26 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
         init: options.init ?? fromFile?.init,
         peerUrl: setup.advertised.url,
         joinArgv,
+        programIn: (other) => programIn(other, { own, all, setup, companions }, layout),
       };
     } catch (error) {
       await disk?.remove();
       throw error;
     }
   }
+}
+
+function usesSocks({ socksPort }: MemberLocation, texts: readonly string[]): boolean {
+  return socksPort !== undefined && texts.some((text) => RegExp(`\\b${socksPort}\\b`).test(text));
+}
+
+/** Returns the program that another build would run in a member's place, with its data. */
+function programIn(other: Cluster, place: Placement, layout: ProcessLayout): Program {
+  if (!(other instanceof ProcessCluster))
+    throw new TargetError('notCapable', 'only processes can change their build');
+  const { command, argvPrefix = [], programOf, environment = {} } = other.options;
+  const argv = [...argvPrefix, ...etcdFlags(place.setup, other.options, layout)];
+  return { command, argv, ...programOf?.(place), environment };
 }
 
 /** Returns each port of a member by its use, followed by the port of its proxy. */

@@ -5,9 +5,10 @@
 import { rm, stat, writeFile } from 'node:fs/promises';
 
 import type { FileCallHandler, MessageHandler } from './intercepted';
-import type { Transcript } from '../reproduce/transcript';
+import type { Program, Transcript } from '../reproduce/transcript';
 import {
   MachineLimit,
+  type Cluster,
   type Companions,
   type LinkShape,
   type MemberLimits,
@@ -31,6 +32,8 @@ export interface PlacedProcess extends PlacedMember<MemberProcess> {
   readonly gate?: FileGate | undefined;
   /** Builds the member's flags for joining a running cluster. */
   readonly joinArgv: (initialCluster: string) => readonly string[];
+  /** Absent if the member cannot change its build. */
+  readonly programIn?: (other: Cluster) => Program;
   /** The libfaketime file that controls the member's clock, if any. */
   readonly clockFile?: string | undefined;
 }
@@ -127,6 +130,12 @@ export class RunningProcessCluster extends RunningMembers<PlacedProcess> {
     const { argv } = unit;
     unit.argv = [...argv, '--force-new-cluster'];
     await this.start(name).finally(() => (unit.argv = argv));
+  }
+
+  useBuildOf(name: string, other: Cluster): void {
+    const { unit, programIn } = this.memberNamed(name);
+    const { command, argv, environment } = programIn?.(other) ?? this.lack('other build');
+    Object.assign(unit, { command, argv, environment });
   }
 
   program(name: string): Pick<MemberProcess, 'command' | 'argv'> {

@@ -4,6 +4,7 @@
  */
 import { EtcdClient, type EtcdClientOptions } from '../../src/client';
 import type { RunningCluster, StoreAccess } from './target';
+import { bothTaps, type WireTap } from '../../src/client/wireTap';
 
 type ClientOptions = Omit<EtcdClientOptions, 'endpoints' | keyof StoreAccess>;
 
@@ -20,7 +21,13 @@ export function storeClient(
 export function clientOf(
   cluster: Pick<RunningCluster, 'members' | 'access'>,
   options: ClientOptions = {},
+  tap?: WireTap,
 ): EtcdClient {
+  const { access } = cluster;
   const endpoints = cluster.members().map(({ clientUrl }) => clientUrl);
-  return storeClient(endpoints, cluster.access, options);
+  return storeClient(
+    endpoints,
+    tap ? { ...access, tap: bothTaps(access.tap, tap) } : access,
+    options,
+  );
 }

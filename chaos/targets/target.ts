@@ -322,6 +322,8 @@ export interface RunningCluster extends AsyncDisposable {
   startAnew(name: string, initialCluster: string): Promise<void>;
   /** Starts a stopped member once with `--force-new-cluster`. Needs the capability `recovery`. */
   forceNewCluster?(name: string): Promise<void>;
+  /** Makes the next start of a process use the program and the settings of another cluster. */
+  useBuildOf?(name: string, other: Cluster): void;
   /** Returns a member's binary and flags. Needs the capability `recovery`. */
   program?(name: string): { readonly command: string; readonly argv: readonly string[] };
   /** Returns the URL at which other members reach this member. */

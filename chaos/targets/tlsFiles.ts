@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import type { TlsOptions } from '../../src/client';
-import { makeCertificates } from './certificates';
+import { makeCertificates, type CertificateAuthority, type RunCertificates } from './certificates';
 import { flagsOf, type TlsPaths } from './memberSetup';
 
 export interface ClusterTlsFiles {
@@ -22,14 +22,16 @@ export interface CertificateOptions {
   readonly hosts?: readonly string[];
   /** The folder in which members see the files. Default: where they are written. */
   readonly seenIn?: string;
+  /** Default: a new one. */
+  readonly authority?: CertificateAuthority | undefined;
 }
 
 /** Writes the certificates. Peers use mutual TLS; clients need a certificate only for `user`. */
 export async function writeCertificates(
   directory: string,
-  { user, hosts, seenIn }: CertificateOptions = {},
+  { user, hosts, seenIn, authority }: CertificateOptions = {},
 ): Promise<ClusterTlsFiles> {
-  const { ca, cert, key, client } = makeCertificates(Date.now(), user, hosts);
+  const { ca, cert, key, client } = makeCertificates(Date.now(), user, hosts, authority);
   const files: { source: string; target: string }[] = [];
   const folder = join(directory, 'tls');
   await mkdir(folder, { recursive: true });
@@ -50,10 +52,13 @@ export async function writeCertificates(
     '--peer-client-cert-auth',
     ...(client ? ['--client-cert-auth', '--trusted-ca-file', caFile] : []),
   ];
-  const own = client && {
-    privateKey: Buffer.from(client.key),
-    certChain: Buffer.from(client.cert),
+  return { client: clientTlsOf(ca, client), flags, paths: { caFile, certFile, keyFile }, files };
+}
+
+/** Returns the settings of a client that trusts a CA, and may have a certificate of its own. */
+export function clientTlsOf(ca: string, client?: RunCertificates['client']): TlsOptions {
+  return {
+    rootCerts: Buffer.from(ca),
+    ...(client && { privateKey: Buffer.from(client.key), certChain: Buffer.from(client.cert) }),
   };
-  const paths = { caFile, certFile, keyFile };
-  return { client: { rootCerts: Buffer.from(ca), ...own }, flags, paths, files };
 }

@@ -2,7 +2,6 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
-import { bothTaps } from '../../../src/client/wireTap';
 import { ROOT } from '../../../src/kubernetes';
 import { clientOf } from '../../targets/storeClient';
 import { hasResponse } from '../../stage';
@@ -164,9 +163,7 @@ export class Ground implements AsyncDisposable {
     // behind proxies that change the others.
     const isAudited = this.options.search !== 'requests' && !isKubernetes && !isLive;
     const audit = isAudited && !observer ? new WireAudit() : undefined;
-    const ownTap = observer?.tap ?? (audit && bothTaps(cluster.access.tap, audit.tap));
-    const access = { ...cluster.access, ...(ownTap && { tap: ownTap }) };
-    const client = clientOf({ members: () => cluster.members(), access });
+    const client = clientOf(cluster, {}, (observer ?? audit)?.tap);
     try {
       const patienceMs = (options.patienceMs ?? PATIENCE_MS) + transferMsOf(plan);
       const sender = new Sender(client, prefix, leaseOffset, isKubernetes);
