@@ -8,6 +8,7 @@ import type { Capability, Cluster } from '../targets/target';
 import type { TargetChoice, TargetOptions } from '../targets/makeTarget';
 import type { Stage } from './stage';
 import type { TestVerdict } from './verdict';
+import type { ActivityName } from '../plans/format/ledgerSteps';
 
 export type Tag =
   /** The test runs as long as the user requests; its `seconds` field counts only overhead. */
@@ -81,6 +82,8 @@ export interface ComparedBuild {
   readonly isAccepted: boolean;
   /** The names of the defects that we list for its release. */
   readonly listed: readonly string[];
+  /** The activities in which the two builds sync or rename differently. Default none. */
+  readonly changedActivities?: readonly ActivityName[];
 }
 
 export type MakeCluster = (directory: string, clusterOptions: TargetOptions) => Promise<Cluster>;

@@ -65,13 +65,18 @@ const fullScope: Scope = {
   crashCount: CRASHES_MIN,
 };
 
-/** The activities and faults that take well under a second for each attempt. */
-const shortScope: Scope = {
-  activities: ['writes', 'backup', 'defragmentation'],
-  methods: ['kill', 'random'],
-  crashCount: 2 * CRASHES_MIN,
-  shrinkMs: 10_000,
-};
+/** The sweep of `verify`. The two slowest activities run only if their file calls have changed. */
+function situationScope({ earlier }: RunSettings): Scope {
+  const changed = earlier?.otherBuild?.changedActivities ?? [];
+  const slowest = ['first-start', 'large-writes'];
+  return {
+    activities: activityNames.filter((name) => changed.includes(name) || !slowest.includes(name)),
+    methods: ['kill', 'power', 'random'],
+    isEager: true,
+    crashCount: 2 * CRASHES_MIN,
+    shrinkMs: 10_000,
+  };
+}
 
 /** Enough crashes to meet a common loss. */
 const powerScope: Scope = {
@@ -113,6 +118,7 @@ async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<
   const only = attemptNamed(context.point ?? '');
   const model = context.disk === 'posix' ? 'posix' : 'journal';
   const isKubernetes = context.profile === 'kubernetes';
+  const first = context.earlier?.otherBuild?.changedActivities ?? [];
   const seen = new Observations();
   const sweepers = new Map<number, Sweeper>();
   const clusters: ClusterPlan[] = [];
@@ -123,7 +129,15 @@ async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<
     );
     // A cluster file gives the same size whatever is asked for.
     const cluster = { ...wanted, members: target.description.memberCount };
-    const options = { ...scope, only, model, target, isKubernetes, random: stage.random } as const;
+    const options = {
+      ...scope,
+      only,
+      first,
+      model,
+      target,
+      isKubernetes,
+      random: stage.random,
+    } as const;
     clusters.push(cluster);
     sweepers.set(cluster.members, new Sweeper(cluster, options, seen));
   }
@@ -266,11 +280,11 @@ export const shortCrashSweep: Situation = {
   trigger: 'fault',
   needs: ['kill', 'ownStore'],
   skipReason: sweepSkipReason,
-  clusterOptions: (settings) => firstOptions(shortScope, settings),
+  clusterOptions: (settings) => firstOptions(situationScope(settings), settings),
   seconds: 40,
   tags: ['kubernetes', 'anySize', 'search'],
   run: async (stage, context) => {
-    const { search, noPointReason } = await sweep(stage, context, shortScope);
+    const { search, noPointReason } = await sweep(stage, context, situationScope(context));
     const { faults, operations, errors, hasManyErrors, findings, doubt } = search;
     const expected = 'every acknowledged write, once, at every member';
     if (findings[0])

@@ -18,10 +18,14 @@ const unsyncedByActivity: Partial<Record<ActivityName, Record<string, number>>> 
 const recovery = Array.from({ length: 14 }, (_, i) => `sync:file${i}:none`);
 
 /** Runs a sweep in which `isReached` decides on each point. */
-function sweep(attempts: number, isReached: (plan: Attempt) => boolean = () => true) {
+function sweep(
+  attempts: number,
+  isReached: (plan: Attempt) => boolean = () => true,
+  first: ActivityName[] = [],
+) {
   const names = [...Object.keys(pointsByActivity), 'backup'] as ActivityName[];
   const schedule = new Schedule(
-    { activities: names, methods, model: 'journal' },
+    { activities: names, methods, first, model: 'journal' },
     new Random('schedule'),
   );
   const plans: Attempt[] = [];
@@ -101,3 +105,10 @@ it.each([
   'writes:kill@none',
   'writes:power@append:log=3-2',
 ])('the name "%s" is rejected', (name) => expect(attemptNamed(name)).toBeUndefined());
+
+it('an activity whose file calls have changed gets most of the first attempts', () => {
+  const countOf = (first: ActivityName[]) =>
+    sweep(12, undefined, first).plans.filter(({ activity }) => activity === 'catch-up').length;
+  expect(countOf([])).toBeLessThan(5);
+  expect(countOf(['catch-up'])).toBeGreaterThan(6);
+});

@@ -43,11 +43,17 @@ const ATTEMPT_MS = 700;
 const MISSES_MAX = 3;
 /** The time for unsynced changes, relative to that of all combinations. */
 const riskShares = { urgent: 1, later: 0.3, portability: 0.06 };
+/** How many times its usual share an activity gets that is to come first. */
+const FIRST_SHARE = 8;
 /** What each combination of an activity is charged for a hang. */
 const HANG_MS = 10_000;
 
 export interface ScheduleOptions {
   readonly activities: readonly ActivityName[];
+  /** The activities that start at once, and get most attempts. Default none. */
+  readonly first?: readonly ActivityName[] | undefined;
+  /** Whether the activities ignore their `beginsAtMs`. Default false. */
+  readonly isEager?: boolean;
   readonly methods: readonly Method[];
   /** The crash states that can fail the store. */
   readonly model: DiskModel;
@@ -119,8 +125,7 @@ export class Schedule {
     // Another cluster may still be busy with the first trace.
     if (this.combinations.length === 0) return this.untraced.shift() ?? this.options.activities[0];
     const due = this.untraced.findIndex((name) => {
-      const { beginsAtMs = 0 } = activities[name];
-      return this.combinationsMs >= (this.retryAtMs.get(name) ?? beginsAtMs);
+      return this.combinationsMs >= (this.retryAtMs.get(name) ?? this.beginMsOf(name));
     });
     return due < 0 ? undefined : this.untraced.splice(due, 1)[0];
   }
@@ -144,14 +149,15 @@ export class Schedule {
       this.rejected.set(activity, trace.rejection);
       return;
     }
-    const { methods } = this.options;
+    const { methods, first = [] } = this.options;
     const own = [...trace.points].filter(
       ([point]) => !this.traces.get('writes')?.points.has(point),
     );
     const points = activities[activity].slowMs === undefined ? trace.points : new Map(own);
     const renames = activity !== 'writes' && own.some(([point]) => point.startsWith('rename:'));
     // A power failure can undo a rename, and with it a whole file.
-    const share = renames && methods.includes('power') ? 2 : 1;
+    const share =
+      (renames && methods.includes('power') ? 2 : 1) * (first.includes(activity) ? FIRST_SHARE : 1);
     this.traces.set(activity, { ...trace, points });
     if (methods.includes('power'))
       for (const { risks } of this.lanes) risks.add(activity, trace.unsynced[risks.model]);
@@ -217,6 +223,14 @@ export class Schedule {
       const visited = risks.filter(({ isVisited }) => isVisited);
       return risks.length === 0 ? [] : `${visited.length} of ${risks.length} ${kind}`;
     });
+  }
+
+  /** Returns how much other work comes before an activity. */
+  private beginMsOf(name: ActivityName): number {
+    const { first = [], activities: possible, isEager } = this.options;
+    const leadMs = first.some((one) => possible.includes(one)) ? FULL_SHARE_MS : 0;
+    if (first.includes(name)) return 0;
+    return isEager ? leadMs : Math.max(leadMs, activities[name].beginsAtMs ?? 0);
   }
 
   private nextCombination(): Turn {

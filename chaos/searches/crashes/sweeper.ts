@@ -45,12 +45,12 @@ export class Sweeper {
     private readonly options: SweeperOptions,
     private readonly seen: Observations,
   ) {
-    const { target, isKubernetes, model, random } = options;
+    const { target, isKubernetes, random } = options;
     const isAvailable = (method: Method): boolean =>
       !(visitsPoints(method) && unsupportedReason(callFaults[method], target)) &&
       !(method === 'power' && seen.blindReason && !target.capabilities.has('disk'));
     const possible = {
-      model,
+      ...options,
       activities: options.activities.filter((name) =>
         isPossible(activities[name], target, isKubernetes),
       ),
