@@ -4,9 +4,8 @@
  *   npm run bench -- etcdMutants [--seed TEXT] [--count N | --mutants LIST] [--etcd VERSION]
  *
  * The seed chooses the sample and the cases. A mutant is `caught` if a case fails with a symptom
- * that the unchanged build shows in no case. It is `missed` if only the comparison of responses
- * that `--baseline` makes shows it. It needs Go, and prints a JSON line for each mutant, and one
- * with the sums.
+ * that the unchanged build shows in no case. It is `missed` if only the plans of a record show it.
+ * It needs Go, and prints a JSON line for each mutant, and one with the sums.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,9 +14,10 @@ import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 
 import { openBuild, Turns, type OpenedBuild } from '../chaos/baseline/openBuild';
-import { differencesOf } from '../chaos/baseline/differences';
-import { record, type Recording } from '../chaos/baseline/recording';
-import { planCounts, sequentialPlans } from '../chaos/baseline/sequentialPlans';
+import { fieldsThatDiffer } from '../chaos/record/differences';
+import { Recording, type Part, type PartContext } from '../chaos/record/facts';
+import { planParts } from '../chaos/record/parts/plans';
+import { mergedRuns } from '../chaos/record/recordFile';
 import { plans } from '../chaos/plans/draw/drawPlan';
 import type { Plan } from '../chaos/plans/format/plan';
 import { isSelfExplaining, type Symptom } from '../chaos/plans/format/symptoms';
@@ -42,7 +42,7 @@ const { values: flags } = parseArgs({
 const NO_START = 'the cluster does not start';
 /** As while a search shrinks, a wait fails sooner than usual. */
 const PATIENCE_MS = 8_000;
-const pausesMs = [0, 0, 0, 0, 1_200];
+const COMPARED_RUNS = 5;
 const { signal } = new AbortController();
 const scratch = mkdtempSync(join(tmpdir(), 'crucible-mutants-'));
 const turns = new Turns();
@@ -104,19 +104,24 @@ async function caseTrials(build: OpenedBuild, drawn: readonly Plan[]): Promise<r
   return Promise.all(drawn.map(trialOf));
 }
 
-/** As with `--baseline`, a difference must last through more runs, the last of them delayed. */
-async function comparisonTrial(build: OpenedBuild, plan: Plan): Promise<Trial> {
+/** As with `--baseline`, a difference must last through more runs. */
+async function comparisonTrial(build: OpenedBuild, part: Part): Promise<Trial> {
+  const record = async (ground: Ground): Promise<Recording> => {
+    const recording = new Recording();
+    const open = () => Promise.resolve<OpenedBuild>({ ...build, groundUntil: () => ground });
+    await part.record(recording, { open, signal } as PartContext);
+    return recording;
+  };
   const baseline: Recording[] = [];
-  const reached = await reachedBy(build, async (ground) =>
-    baseline.push(await record(ground, plan)),
-  );
+  const reached = await reachedBy(build, async (ground) => baseline.push(await record(ground)));
   const run: Trial['run'] = async (mutants) => {
-    const target: Recording[] = [];
     let field: string | undefined;
-    for (const [at, pauseMs] of pausesMs.entries()) {
-      baseline[at] ??= await record(groundOf(build, []), plan, pauseMs);
-      target.push(await record(groundOf(build, mutants), plan, pauseMs));
-      [field] = differencesOf({ baseline, target })[0]?.fields.keys() ?? [];
+    for (let at = 0; at < COMPARED_RUNS; at++) {
+      baseline[at] ??= await record(groundOf(build, []));
+      const { facts } = await record(groundOf(build, mutants));
+      [field] = [...mergedRuns(baseline).facts].flatMap(([key, { seen }]) =>
+        fieldsThatDiffer(seen, facts.get(key)?.seen ?? {}),
+      );
       if (field === undefined) break;
     }
     return field;
@@ -149,12 +154,9 @@ async function measure(): Promise<void> {
   );
   const onFound = (id: number, failure: string): void => console.error(`mutant ${id}: ${failure}`);
   const caught = await new GroupTests(onFound).run(cases, sample);
-  const compared = sequentialPlans(
-    { target: build, baseline: build },
-    flags.seed,
-    planCounts.usual,
+  const comparisons = await Promise.all(
+    planParts(false).map((part) => comparisonTrial(build, part)),
   );
-  const comparisons = await Promise.all(compared.map((plan) => comparisonTrial(build, plan)));
   const missed = await new GroupTests(onFound).run(
     comparisons,
     sample.filter((id) => !caught.has(id)),

@@ -74,3 +74,9 @@ export function isFailedRow(
   const isNeeded = profile === 'kubernetes' && !isOptional;
   return result === 'wrong' || result === 'noResponse' || (result === 'unsupported' && isNeeded);
 }
+
+/** Counts the failed rows and the incidents that known.yaml does not accept. */
+export function unacceptedCount({ findings, incidents, profile }: ApiRows): number {
+  const failures = [...incidents, ...findings.filter((row) => isFailedRow(row, profile))];
+  return failures.filter(({ known }) => known === undefined).length;
+}

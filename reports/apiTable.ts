@@ -3,8 +3,14 @@ import { escapeMarkdown } from '../src/basics/escapes';
 import { groupBy } from '../src/basics/lists';
 import { capitalized, counted, listed, plural } from '../src/basics/words';
 import { COLUMNS_DEFAULT, fitLines, hanging, wrap } from '../src/basics/wrap';
-import { isFailedRow, type ApiResult, type ApiRows, type ApiTableRow } from './apiRows';
-import { baselineHeadline, changeSections } from './changeText';
+import {
+  isFailedRow,
+  unacceptedCount,
+  type ApiResult,
+  type ApiRows,
+  type ApiTableRow,
+} from './apiRows';
+import { baselineHeadline, changeSections, describeRecord, type Changes } from './changeText';
 import { plainPage } from './page/assets';
 import type { BaselineComparison } from './runReport';
 import { printable } from './terminal';
@@ -15,6 +21,10 @@ import { table } from './writers/table';
 export interface ApiTable extends ApiRows {
   /** Set by `--baseline`. */
   readonly baseline?: BaselineComparison;
+  /** Set by `--known`, if that has a stored record. */
+  readonly sinceRecord?: BaselineComparison;
+  /** Why a comparison is incomplete, if it is. */
+  readonly doubt?: string;
 }
 
 /** The label of each result, its CSS class, which reuses the verdict colours, and its mark. */
@@ -51,10 +61,17 @@ function titleOf(api: ApiTable): string {
   return `${capitalized(apiNames[api.profile])} on ${storeOf(api)}`;
 }
 
+function changesOf({ baseline, sinceRecord = baseline, doubt }: ApiTable): Changes {
+  return sinceRecord ? { baseline: sinceRecord, doubt } : {};
+}
+
 /** Returns the counts, those of the baseline, and the failures that belong to no row. */
 function summaryOf(api: ApiTable): readonly string[] {
   const { findings, incidents, stopReason } = api;
   const knownCount = findings.filter(({ known }) => known !== undefined).length;
+  const { record } = changesOf(api).baseline ?? {};
+  const newCount = unacceptedCount(api);
+  const headline = baselineHeadline(changesOf(api), api.sinceRecord && 'the stored record') ?? '';
   const before = findings.flatMap((row) => row.before ?? []);
   return [
     ...incidents.map(
@@ -65,7 +82,10 @@ function summaryOf(api: ApiTable): readonly string[] {
     knownCount > 0 && `Accepted as known: ${counted(knownCount, 'failed row')}`,
     before.length > 0 && `The baseline: ${tally(before)}`,
     `${storeOf(api)}: ${tally(findings.map(({ result }) => result))}`,
-    capitalized(baselineHeadline(api) ?? ''),
+    record && describeRecord(record),
+    api.sinceRecord && newCount > 0
+      ? `Not accepted: ${counted(newCount, 'failure')} in the table. Beside that: ${headline}`
+      : capitalized(headline),
   ].filter((line): line is string => Boolean(line));
 }
 
@@ -127,19 +147,23 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
     ...noteLines(row),
   ]);
   if (failed.length > 0) lines.push(`${counted(failed.length, 'row')} failed`, ...failures, '');
-  const changes = changeSections(api).flatMap((list) => [...changeLines(list, columns, true), '']);
+  // The most urgent list comes last, next to the summary.
+  const changes = changeSections(changesOf(api))
+    .filter(({ kind }) => kind !== 'skipped')
+    .toReversed()
+    .flatMap((list) => [...changeLines(list, columns, false), '']);
   const traces = api.incidents.flatMap((incident) => [
     ...incident.lines.map((line) => fitLines(printable(line), columns)),
     '',
   ]);
   // With a baseline, the lists say all that is wrong, and the table would bury them.
-  const body = api.baseline ? changes : lines;
+  const body = api.baseline ? changes : [...lines, ...changes];
   const summary = summaryOf(api).flatMap((line) => wrap(printable(line), columns));
   return `${[...body, ...traces, ...summary].join('\n')}\n`;
 }
 
 /** Renders the table for a README. It has no date, so it changes only when the store does. */
-export function apiMarkdown(api: ApiTable): string {
+export function apiMarkdown({ sinceRecord: _, ...api }: ApiTable): string {
   const rowOf = (row: ApiTableRow): string => {
     const { title, result, source } = row;
     const cells = [title, `${looks[result].mark} ${labelOf(row)}`, noteOf(row)].map(escapeMarkdown);
@@ -187,7 +211,7 @@ export function apiPage(api: ApiTable): string {
   return plainPage(
     `etcd API · ${api.target}`,
     tag('header', [tag('h1', titleOf(api)), tags('p', summaryOf(api))]),
-    changeMarkup(changeSections(api)),
+    changeMarkup(changeSections(changesOf(api))),
     areasOf(api).map(([area, rows]) => section(area, tableOf(rows))),
   );
 }

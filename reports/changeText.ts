@@ -1,25 +1,36 @@
 /** Says what changed, in the words that the terminal, the summary, the page and the chat share. */
 import { groupBy, sum } from '../src/basics/lists';
 import { counted } from '../src/basics/words';
-import type { Reach, ResponseChange, Tally, Trial } from './changes';
+import {
+  CHANGED,
+  type Reach,
+  type RecordSummary,
+  type ResponseChange,
+  type Tally,
+  type Trial,
+} from './changes';
 import { targetText } from './checkNames';
 import { planCommand } from './diagnosis/reproduceCommand';
 import { stateOf, type PropertyResult, type RunReport } from './runReport';
 
 export type Changes = Pick<RunReport, 'baseline' | 'replays' | 'reach' | 'invocation'> &
-  Partial<Pick<RunReport, 'properties'>>;
+  Partial<Pick<RunReport, 'properties'>> & { readonly doubt?: string | undefined };
 
 export interface ChangeItem {
   readonly text: string;
-  /** The steps that show a changed response, and the command that repeats them. */
+  /** The facts that show a change, and the command that repeats them. */
   readonly lines?: readonly string[];
 }
 
 export interface ChangeSection {
-  /** `unchanged` lists may be long, so outputs with little room only count them. */
-  readonly kind: 'regressions' | 'changed' | 'unchanged' | 'coverage';
+  readonly kind: 'regressions' | 'changed' | 'unchanged' | 'coverage' | 'skipped';
   readonly title: string;
   readonly items: readonly ChangeItem[];
+}
+
+/** Such lists may be long, so outputs with little room fold them or leave them out. */
+export function isMinor({ kind }: Pick<ChangeSection, 'kind'>): boolean {
+  return kind === 'unchanged' || kind === 'skipped';
 }
 
 function describeTally({ runs, failures }: Tally): string {
@@ -58,6 +69,37 @@ function responseItem(
   return { text: title, lines: [...lines, ...(command ? [`npx ${command}`] : [])] };
 }
 
+function trialItem(trial: Trial, report: Changes): ChangeItem {
+  const { findings, responses } = report.baseline!;
+  const { signature, title, outcome, target, lines } = trial;
+  const change = responses.find((one) => CHANGED + one.signature === signature);
+  const rowCount = findings.filter(({ partOf }) => partOf === signature).length;
+  // The runs of a change in the record say nothing more, unless it shows only in some.
+  const isSteady =
+    (change ?? lines) && outcome !== 'untried' && [0, target.runs].includes(target.failures);
+  const notes = [
+    !isSteady && describeCounts(trial),
+    rowCount > 0 && `also in ${counted(rowCount, 'row')} of the table`,
+  ].filter(Boolean);
+  return {
+    ...(change ? responseItem(change, report) : lines && { lines }),
+    text: notes.length === 0 ? title : `${title} (${notes.join('; ')})`,
+  };
+}
+
+function omissionsIn(record: RecordSummary | undefined): readonly ChangeItem[] {
+  if (record?.omitted === undefined) return [];
+  const { parts, advice } = record.omitted;
+  const total = record.parts + parts.length;
+  return [{ text: `${parts.length} of the record's ${total} parts; ${advice}`, lines: parts }];
+}
+
+export function describeRecord({ facts, varying, skipped }: RecordSummary): string {
+  const skippedCount = sum(skipped.map(({ count }) => count));
+  const compared = `Compared ${counted(facts, 'fact')}, of which ${varying} varied within a build`;
+  return `${compared}, and left out ${skippedCount}`;
+}
+
 /** Returns `3-5, 9` for these ascending numbers. */
 function describeLines(lines: readonly number[]): string {
   const starts = lines.filter((line, i) => lines[i - 1] !== line - 1);
@@ -83,15 +125,16 @@ function describeReach({ profile, lineCount, files }: Reach): readonly string[] 
 /** Returns the lists that are not empty, the most urgent first. */
 export function changeSections(report: Changes): readonly ChangeSection[] {
   const { baseline, reach, replays = [], properties = [] } = report;
-  const listOf = ({ signature, outcome }: Trial): string => {
+  const { findings = [], responses = [], record } = baseline ?? {};
+  const listOf = ({ signature, outcome, known }: Trial): string => {
     const own = properties.filter(({ trial }) => trial?.signature === signature);
-    const isAccepted = own.length > 0 && own.every(({ known }) => known);
+    const isAccepted = known ?? (own.length > 0 && own.every((one) => one.known));
     return outcome === 'regression' && isAccepted ? 'accepted' : outcome;
   };
   const tried = (...lists: readonly string[]): readonly ChangeItem[] =>
-    (baseline?.findings ?? [])
-      .filter((trial) => lists.includes(listOf(trial)))
-      .map((trial) => ({ text: `${trial.title} (${describeCounts(trial)})` }));
+    findings
+      .filter((trial) => lists.includes(listOf(trial)) && !trial.partOf)
+      .map((trial) => trialItem(trial, report));
   const replayed = (wanted: string): readonly ChangeItem[] =>
     replays
       .filter(({ outcome }) => outcome === wanted)
@@ -103,7 +146,12 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
         const facts = [names[0], ...counts, reason, absorbed && `absorbed ${absorbed}`];
         return { text: `${title} (${facts.filter(Boolean).join('; ')})` };
       });
-  const responses = (baseline?.responses ?? []).map((change) => responseItem(change, report));
+  const others = responses
+    .filter(({ signature }) => !findings.some((trial) => trial.signature === CHANGED + signature))
+    .map((change) => responseItem(change, report));
+  const skipped = (record?.skipped ?? []).map(({ reason, count }) => ({
+    text: `${reason} (${count})`,
+  }));
   const coverage = reach ? describeReach(reach).map((text) => ({ text })) : [];
   const unrun = (baseline?.onlyOnBaseline ?? []).map((text) => ({ text }));
   const sections: readonly ChangeSection[] = [
@@ -115,11 +163,13 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
       title: 'Not decided',
       items: [...tried('untried', 'undecided'), ...replayed('undecided')],
     },
-    { kind: 'changed', title: 'Changed responses', items: responses },
+    { kind: 'changed', title: 'Other changes', items: others },
     { kind: 'changed', title: 'Could run only on the baseline', items: unrun },
+    { kind: 'changed', title: 'Not compared', items: omissionsIn(record) },
     { kind: 'coverage', title: 'Coverage of the change', items: coverage },
     { kind: 'unchanged', title: 'In both builds', items: tried('both') },
     { kind: 'unchanged', title: 'Still there', items: replayed('present') },
+    { kind: 'skipped', title: 'Left out of the record', items: skipped },
   ];
   return sections.filter(({ items }) => items.length > 0);
 }
@@ -137,6 +187,7 @@ export function regressionCount(report: Changes): string | undefined {
   const count = changeSections(report).find(({ kind }) => kind === 'regressions')?.items.length;
   if (count !== undefined) return counted(count, 'regression');
   const isOpen =
+    report.doubt !== undefined ||
     report.baseline.findings.some(({ outcome }) => outcome === 'untried') ||
     report.properties?.some((result) => stateOf(result) === 'unknown');
   if (report.baseline.findings.some(({ outcome }) => outcome === 'regression') && !isOpen)
@@ -145,9 +196,9 @@ export function regressionCount(report: Changes): string | undefined {
 }
 
 /** Returns `1 regression against the baseline, etcd 3.6.17; fixed: 2; in both builds: 7`. */
-export function baselineHeadline(report: Changes): string | undefined {
+export function baselineHeadline(report: Changes, other?: string): string | undefined {
   const count = regressionCount(report);
   if (count === undefined) return undefined;
-  const first = `${count} against the baseline, ${targetText(report.baseline!.target)}`;
-  return [first, ...changeCounts(report)].join('; ');
+  other ??= `the baseline, ${targetText(report.baseline!.target)}`;
+  return [`${count} against ${other}`, ...changeCounts(report)].join('; ');
 }

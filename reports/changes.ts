@@ -35,17 +35,38 @@ export interface Trial {
   readonly baseline: Tally;
   /** What kept the finding from being tried. */
   readonly reason?: string;
+  /** For a row: the signature of the regression that explains it. */
+  readonly partOf?: string;
+  /** In a table: the request and the log of a crash, or what a row has observed. */
+  readonly lines?: readonly string[];
+  /** In a table: the reason and the expiry date, if known.yaml accepts it. */
+  readonly known?: string;
 }
 
-/** A response that differs between the builds in every run of a shrunk plan. */
+/** How much of two records was compared. */
+export interface RecordSummary {
+  readonly parts: number;
+  readonly facts: number;
+  /** How many of those facts differed between runs of one build. */
+  readonly varying: number;
+  /** The requests, rows and parts that the store or the target lacks. */
+  readonly skipped: readonly { readonly reason: string; readonly count: number }[];
+  /** The parts for which there was no time, or which a stored record lacks. */
+  readonly omitted?: { readonly parts: readonly string[]; readonly advice: string };
+}
+
+/** Precedes the signature of a change where it is a finding. */
+export const CHANGED = 'changed:';
+
+/** A change in the record of a build, other than a crash or the result of a row. */
 export interface ResponseChange {
   /** Names what differs: a field such as `kvs.lease`, or the old and the new error. */
   readonly signature: string;
-  /** One sentence with the request and both values. */
+  /** One line of release notes. */
   readonly title: string;
-  /** The cluster and the steps of the plan. */
+  /** Some of the facts that it touches. */
   readonly lines: readonly string[];
-  /** The plan for `crucible replay`, if the command stores a run. */
+  /** The plan for `crucible replay`, if a plan shows the change and the command stores a run. */
   readonly planFile?: string;
 }
 

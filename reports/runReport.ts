@@ -8,7 +8,7 @@ import { counted, listed, plural } from '../src/basics/words';
 import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
 import type { ApiRows } from './apiRows';
-import type { Reach, Replay, ResponseChange, Trial } from './changes';
+import type { Reach, RecordSummary, Replay, ResponseChange, Trial } from './changes';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../src/basics/lists';
 import type { Shard } from '../src/basics/shard';
@@ -240,6 +240,7 @@ export interface BaselineComparison {
   readonly sinceAccepted?: readonly string[] | undefined;
   readonly findings: readonly Trial[];
   readonly responses: readonly ResponseChange[];
+  readonly record?: RecordSummary | undefined;
   /** The tests that the target could not run, although the baseline can. */
   readonly onlyOnBaseline?: readonly string[] | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Searches the target, and asks the baseline only about what has failed. The baseline gets a search
- * of its own in the time that is left, which finds the defects that the target has fixed.
+ * Compares the records of two builds. Then it searches the target, and asks the baseline only about
+ * what has failed. In the time that is left, a search of the baseline finds the fixed defects.
  */
 import { setMaxListeners } from 'node:events';
 import { mkdirSync, rmSync } from 'node:fs';
@@ -11,7 +11,8 @@ import { defectsListedFor, savedPlansOf } from '../../reports/diagnosis/listedDe
 import { hasVerdict } from '../../reports/runReport';
 import { groupBy } from '../../src/basics/lists';
 import { isInternalError } from '../../src/basics/internalError';
-import { readPlan } from '../plans/format/planFile';
+import { listed } from '../../src/basics/words';
+import { nameOfFlag } from '../plans/format/flags';
 import { BASELINE_SECONDS_MIN, stageShares, type TimeLeft } from '../run/budget';
 import type { Build } from '../run/build';
 import { collect } from '../run/collect';
@@ -19,12 +20,10 @@ import type { Suite } from '../run/select';
 import { runTests, type Repeatable, type SessionOptions, type Tested } from '../run/test';
 import { OutOfTime } from '../stage/errors';
 import { withoutUsers } from '../targets/makeTarget';
-import { lostFeatures, undrawnOn } from './lostFeatures';
 import { blameBaseline, otherSide, type OpenedBuild, type Pair, type Side } from './openBuild';
 import { rerunner, type Rerun } from './reruns';
-import { compareResponses, type ComparedResponses } from './responses';
+import { compareRecordsOf, type RecordOutcome } from './recordComparison';
 import { comparedWithItself, notComparedResult, withComparison } from './results';
-import { sequentialPlans } from './sequentialPlans';
 import { needsTrial, Trials } from './trials';
 
 export interface Baseline {
@@ -50,7 +49,7 @@ interface ComparisonOptions {
 
 export interface Comparison extends AsyncDisposable {
   /** Returns the session in which the tests of the target must now run. */
-  begin(): SessionOptions;
+  begin(): SessionOptions | Promise<SessionOptions>;
   decide(report: RunReport, tested: readonly Tested[]): RunReport | Promise<RunReport>;
 }
 
@@ -86,13 +85,12 @@ export async function openComparison(options: ComparisonOptions): Promise<Compar
 }
 
 class TwoBuilds implements Comparison {
-  /** Ends the trials and the comparison of responses, which run beside the tests. */
+  /** Ends the records, and the trials that run beside the tests. */
   private readonly stopping = new AbortController();
   private readonly signal: AbortSignal;
   private readonly rerun: Rerun;
   private readonly trials: Trials;
-  private readonly lost: Pick<Tested, 'checks' | 'results'>;
-  private responses: Promise<ComparedResponses> | undefined;
+  private recorded!: RecordOutcome;
   /** While tests run, the status line is theirs. */
   private isTesting = true;
 
@@ -109,7 +107,6 @@ class TwoBuilds implements Comparison {
     const seconds = options.timeLeft(stageShares.trials);
     if (seconds !== undefined)
       setTimeout(() => this.stopping.abort(new OutOfTime()), seconds * 1_000).unref();
-    this.lost = options.suite.comparesFeatures ? lostFeatures(opened) : { results: [] };
     this.rerun = rerunner(builds, { ...settings, signal, directory: scratch }, machine);
     this.trials = new Trials({
       builds: opened,
@@ -122,46 +119,34 @@ class TwoBuilds implements Comparison {
     });
   }
 
-  begin(): SessionOptions {
-    const { suite, session, timeLeft } = this.options;
-    const { comparedPlans: plans, hasLongTests } = suite;
-    const { seed, directory } = session.settings;
-    const lastStartMs = performance.now() + (timeLeft(stageShares.responses) ?? Infinity) * 1_000;
-    this.responses = compareResponses({
-      builds: this.opened,
-      plans:
-        typeof plans === 'string' ? [readPlan(plans)] : sequentialPlans(this.opened, seed, plans),
-      directory: join(directory, 'responses'),
-      signal: this.signal,
-      onProgress: this.onProgress,
-      hasTime: () => performance.now() < lastStartMs,
-      onChange: (field) => session.progress.line(`CHANGED: ${field}`),
+  async begin(): Promise<SessionOptions> {
+    const { builds, opened, scratch, signal } = this;
+    const { suite, session, timeLeft, baseline } = this.options;
+    const stage = { suite, session, builds, opened, scratch, signal };
+    const seconds = timeLeft(stageShares.records);
+    this.recorded = await compareRecordsOf({
+      ...stage,
+      seconds,
+      failsOnChange: baseline.failsOnChange,
     });
-    // `decide` reports the error.
-    this.responses.catch(() => undefined);
-    void this.beginTrials('target', this.lost.results);
     return {
       ...this.sessionOf('target', session.settings),
-      deadlineSeconds: timeLeft(stageShares[hasLongTests ? 'longTests' : 'target']),
+      deadlineSeconds: timeLeft(stageShares[suite.hasLongTests ? 'longTests' : 'target']),
     };
   }
 
   async decide(report: RunReport, tested: readonly Tested[]): Promise<RunReport> {
-    const { trials, lost, opened } = this;
+    const { trials, recorded, opened } = this;
     const { accept, baseline, suite, timeLeft } = this.options;
     this.isTesting = false;
-    const properties = [
-      ...report.properties,
-      ...accept({ ...report, properties: lost.checks ?? [] }),
-    ];
+    const { properties } = report;
     const target = markedAs(
       properties,
-      [...tested, lost].flatMap(({ results }) => results),
+      tested.flatMap(({ results }) => results),
     );
     // The verdict depends only on the failures that are not accepted, so they come first.
-    const [unrun, responses] = await Promise.all([
+    const [unrun] = await Promise.all([
       this.runOnlyByBaseline(target),
-      this.responses!,
       trials.decide({ target: target.filter(needsTrial), baseline: [] }),
     ]);
     // A deadline would leave the accepted ones no time after the baseline's search.
@@ -172,7 +157,7 @@ class TwoBuilds implements Comparison {
       {
         ...baseline,
         target: opened.baseline.report,
-        responses,
+        recorded: { ...recorded, checks: accept({ ...report, properties: recorded.checks }) },
         trials: decided,
         onlyOnBaseline: [...undrawnOn(opened), ...unrun],
       },
@@ -181,7 +166,7 @@ class TwoBuilds implements Comparison {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.stopping.abort();
-    await Promise.allSettled([this.responses!, this.trials.settled()]);
+    await this.trials.settled();
     rmSync(this.scratch, { recursive: true, force: true });
   }
 
@@ -198,6 +183,7 @@ class TwoBuilds implements Comparison {
       choice: withoutUsers(other.choice),
       scope,
       fixedFlags,
+      changedActivities: this.recorded.changedActivities,
       isAccepted: side === 'target' && baseline.sinceAccepted !== undefined,
       // A defect with a saved plan is left to the trials, which can run that plan.
       listed: defectsListedFor(report).flatMap(({ id }) => (savedPlansOf(id).length > 0 ? [] : id)),
@@ -207,6 +193,7 @@ class TwoBuilds implements Comparison {
       ...session,
       build: this.builds[side],
       other,
+      table: this.recorded.tables[side],
       settings: { ...settings, earlier },
       // Long tests measure time and memory, so nothing runs beside them.
       announce: (_, results) => suite.hasLongTests || this.beginTrials(side, results),
@@ -281,4 +268,14 @@ function markedAs(
   return results.map((one) =>
     one.finding && !open.includes(one.finding.signature) ? { ...one, known: 'accepted' } : one,
   );
+}
+
+/** Describes the features and flags that generated cases can use only on the baseline. */
+function undrawnOn({ target, baseline }: Pair<OpenedBuild>): readonly string[] {
+  const namesOf = ({ scope: { features, flags } }: OpenedBuild): readonly string[] => [
+    ...[...features.values()].flat(),
+    ...Object.values(flags).flat().map(nameOfFlag),
+  ];
+  const names = [...new Set(namesOf(baseline))].filter((name) => !namesOf(target).includes(name));
+  return names.length === 0 ? [] : [`generated cases with ${listed(names)}`];
 }

@@ -15,12 +15,6 @@ import { withComparison } from './results';
 const lost = findingOf(findingKinds.lost, { observed: 'gone' });
 const hang = findingOf(findingKinds.hang, { observed: 'silent' });
 const missed = findingOf(findingKinds.missed, { observed: 'none', neededFaults: ['pause'] });
-const responses = {
-  changes: [],
-  planCount: 1,
-  counts: { plans: 1, responses: 1 },
-  doubt: undefined,
-};
 const FLAGS = ['flags: none → --a'];
 
 /** Returns the reports of two nights that have the same findings, and of a third with none. */
@@ -41,8 +35,6 @@ function threeNights(sinceAccepted: string[] | undefined, ...all: [Finding, Tria
     ...run,
     sinceAccepted,
     trials,
-    responses,
-    failsOnChange: false,
   });
   const nights = ['2027-01-01', '2027-01-02', '2027-01-03'].map((startedAt, i) => {
     const own = report.properties.filter(({ verdict }) => i < 2 || verdict === 'ok');

@@ -1,139 +1,123 @@
-/** `validate --baseline`: compares the compatibility tables and the responses of two builds. */
+/** The work of `validate` beyond one table: it makes a record to store, or compares two. */
 import { join } from 'node:path';
 
-import type { ApiTable } from '../../reports';
-import type { Trial } from '../../reports/changes';
-import type { BaselineComparison } from '../../reports/runReport';
-import type { ProfileName } from '../workloads/profile';
-import { compareBuilds, mayBeWorseOnOther } from '../run/compare';
-import { rowsOf } from '../validate/rows';
-import { validate } from '../validate/validate';
+import type { ApiTable, TargetReport } from '../../reports';
+import { compareRecords } from '../record/compareRecords';
+import type { Part, Recording, StoredPart, StoredRecord } from '../record/facts';
+import { partsOf } from '../record/parts';
+import { rowsPart } from '../record/parts/rows';
+import { forEachPart, Recorder } from '../record/recorder';
+import { mergedRuns } from '../record/recordFile';
+import { resultsOfRecords, type RecordResults } from '../record/results';
+import { buildOf, type Build } from '../run/build';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
+import { validateFully, type Validated } from '../validate/validate';
+import { thisMachine } from '../waits/machine';
+import { blameBaseline, type BuildOptions } from './openBuild';
 import { settleAll } from '../waits/wait';
-import { blameBaseline, openBuild, otherSide, Turns, type Pair, type Side } from './openBuild';
-import { compareResponses } from './responses';
-import { crashesIn } from './results';
-import { planCounts, sequentialPlans } from './sequentialPlans';
-import { trialOf } from './trials';
 
-export interface ValidationOptions {
-  readonly targets: Pair<TargetChoice>;
-  /** Default `etcd`. */
-  readonly profile?: ProfileName;
-  /** How many plans are drawn to compare responses. Default 40. */
-  readonly planCount?: number;
-  readonly directory: string;
-  readonly signal: AbortSignal;
+export interface ValidationOptions extends BuildOptions {
+  readonly target: TargetChoice;
+  readonly failsOnChange: boolean;
+  /** Default: all. */
+  readonly parts?: readonly Part[];
   readonly onProgress: (text: string) => void;
 }
 
-export interface ComparedTable extends ApiTable {
-  readonly baseline: BaselineComparison;
-  /** Why the comparison is incomplete, if it is. */
-  readonly doubt?: string;
+export interface Validation {
+  readonly validated: Validated;
+  readonly compared?: RecordResults;
+  /** The other build, and its table if it has made one. */
+  readonly baseline?: { readonly target: TargetReport; readonly table: ApiTable | undefined };
+  /** A record to store, unless the `doubt` says why there is none. */
+  readonly record?: StoredRecord;
+  readonly doubt?: string | undefined;
 }
 
-/** The outcomes of a row, from the best to the worst. */
-const ranks = {
-  works: 0,
-  differs: 1,
-  unsupported: 2,
-  wrong: 3,
-  noResponse: 3,
-  notTested: undefined,
-};
-/** The most runs on each build, by the build on which a row was worse. */
-const runLimits = { target: 60, baseline: 12 };
-
-function rankIn({ findings }: ApiTable, what: string): number | undefined {
-  return ranks[findings.find((row) => row.what === what)?.result ?? 'notTested'];
+/** Unlike that of `verify`, this table is made with all members, and with the users of `--auth`. */
+function validatedBuild(choice: TargetChoice, signal: AbortSignal): Build {
+  const table: Build['table'] = async (options) =>
+    validateFully({ ...options, cluster: await makeTarget(choice, options.directory, {}, signal) });
+  return { ...buildOf(choice, signal), table };
 }
 
-export async function validateWithBaseline(options: ValidationOptions): Promise<ComparedTable> {
-  const { targets, profile = 'etcd', directory, signal, onProgress } = options;
-  const place = (name: string) => ({ profile, signal, directory: join(directory, name) });
-  const builds = {
-    target: await openBuild(targets.target, place('target')),
-    baseline: await openBuild(targets.baseline, place('baseline')).catch(blameBaseline(signal)),
-  };
-  let runCount = 0;
-  const tableOf = async (side: Side, only?: readonly string[]): Promise<ApiTable> =>
-    validate({
-      cluster: await makeTarget(targets[side], join(directory, `run-${++runCount}`), {}, signal),
-      profile,
-      signal,
-      only,
-      onProgress: (done, total, call) => onProgress(`${side}: ${done} of ${total}: ${call}`),
-    });
-  const first = { target: await tableOf('target'), baseline: await tableOf('baseline') };
-  const trials = await rowTrials(first, tableOf, signal);
-  const plans = sequentialPlans(builds, 'validate', options.planCount ?? planCounts.usual);
-  const compared = await compareResponses({ builds, plans, signal, onProgress });
-  const findings = [...trials, ...crashesIn(compared).map(({ trial }) => trial)];
-  const responses = compared.changes.filter(({ crash }) => crash === undefined);
-  const untried = findings.find(({ outcome }) => outcome === 'untried');
-  const doubt =
-    (untried && `"${untried.title}": ${untried.reason}`) ?? doubtAbout(first) ?? compared.doubt;
-  return {
-    ...first.target,
-    findings: first.target.findings.map((row, i) => ({
-      ...row,
-      before: first.baseline.findings[i]!.result,
-    })),
-    baseline: { target: builds.baseline.report, findings, responses },
-    ...(doubt && { doubt }),
-  };
+/** @throws the error that has kept the store from being tested. */
+async function tableOf(recorder: Recorder, signal: AbortSignal): Promise<Validated> {
+  const { validated, error } = await recorder.first(rowsPart);
+  if (validated === undefined) throw error ?? (signal.reason as Error);
+  return validated;
 }
 
-/** A failure that belongs to no row cannot be tried again, and an untested row not be compared. */
-function doubtAbout({ target, baseline }: Pair<ApiTable>): string | undefined {
-  const oldKinds = baseline.incidents.map(({ kind }) => kind);
-  const incident = target.incidents.find(({ kind }) => !oldKinds.includes(kind));
-  return incident?.observed ?? target.stopReason ?? baseline.stopReason;
-}
-
-/** Compares each row that is wrong on either build, or that is worse on one than on the other. */
-async function rowTrials(
-  first: Pair<ApiTable>,
-  tableOf: (side: Side, only?: readonly string[]) => Promise<ApiTable>,
-  signal: AbortSignal,
-): Promise<readonly Trial[]> {
-  const suspects = rowsOf(first.target.profile).flatMap((row) => {
-    const [now, old] = [rankIn(first.target, row.what), rankIn(first.baseline, row.what)];
-    if (now === undefined || ((old ?? now) === now && now !== ranks.wrong)) return [];
-    const worst = Math.max(now, old ?? 0);
-    return { ...row, worst, finder: now === worst ? 'target' : 'baseline' } as const;
+export async function validateWithBaseline(
+  other: TargetChoice,
+  options: ValidationOptions,
+): Promise<Validation> {
+  const { profile, signal, directory, parts = partsOf(options.target, profile, other) } = options;
+  const placeOf = (name: string): BuildOptions => ({
+    profile,
+    signal,
+    directory: join(directory, name),
   });
-  const open = new Set(suspects);
-  const tables: Pair<Promise<ApiTable>[]> = { target: [], baseline: [] };
-  const turns = new Turns(undefined, 1);
-  // The open rows share each further table.
-  const tableAt = (side: Side, number: number): Promise<ApiTable> =>
-    (tables[side][number] ??= turns.take(() => {
-      if (signal.aborted) return Promise.resolve({ ...first[side], findings: [] });
-      const rows = [...open];
-      return tableOf(
-        side,
-        rows.some((one) => one.isSummary) ? undefined : rows.map(({ what }) => what),
-      );
-    }));
-  const compare = async (suspect: (typeof suspects)[number], finder: Side): Promise<Trial> => {
-    const { what, title, worst } = suspect;
-    const compared = await compareBuilds({
-      again: async (role, number) => {
-        const rank = rankIn(
-          await tableAt(role === 'own' ? finder : otherSide(finder), number),
-          what,
-        );
-        return rank === undefined ? undefined : rank >= worst;
-      },
-      goesOn: ({ own }) => own.runs < runLimits[finder] && !signal.aborted,
-      precedent: () => (rankIn(first[otherSide(finder)], what) === worst ? 'shown' : undefined),
-      change: finder === 'target' ? 'regression' : 'fixed',
-    });
-    if (finder === 'baseline' && mayBeWorseOnOther(compared)) return compare(suspect, 'target');
-    open.delete(suspect);
-    return trialOf({ signature: what, title }, finder, compared);
+  await using build = validatedBuild(options.target, signal);
+  await using otherBuild = validatedBuild(other, signal);
+  const target = new Recorder(build, placeOf('target'), await build.open(placeOf('target-plans')));
+  const opened = await otherBuild.open(placeOf('baseline-plans')).catch(blameBaseline(signal));
+  const baseline = new Recorder(otherBuild, placeOf('baseline'), opened);
+  const compared = await compareRecords({
+    ...options,
+    parts,
+    target,
+    baseline,
+    machine: thisMachine(),
+  });
+  return {
+    validated: await tableOf(target, signal),
+    compared: resultsOfRecords(compared, options),
+    baseline: { target: opened.report, table: (await baseline.first(rowsPart)).validated?.table },
   };
-  return settleAll(suspects.map((one) => compare(one, one.finder)));
+}
+
+export async function validateWithRecord(
+  baseline: StoredRecord,
+  options: ValidationOptions,
+): Promise<Validation> {
+  const { profile, signal, parts = partsOf(options.target, profile) } = options;
+  await using build = validatedBuild(options.target, signal);
+  const target = new Recorder(build, options);
+  options.onProgress('making the table');
+  const validated = await tableOf(target, signal);
+  const compared = await compareRecords({
+    ...options,
+    parts,
+    target,
+    baseline,
+    machine: thisMachine(),
+    checksTable: true,
+  });
+  return { validated, compared: resultsOfRecords(compared, options) };
+}
+
+/** Runs each part twice, to mark the facts that vary. */
+export async function validateAndRecord(options: ValidationOptions): Promise<Validation> {
+  const { profile, signal, onProgress, parts = partsOf(options.target, profile) } = options;
+  await using build = validatedBuild(options.target, signal);
+  const target = new Recorder(build, options);
+  onProgress('making the table');
+  const validated = await tableOf(target, signal);
+  const runs = new Map<Part, readonly Recording[]>();
+  await forEachPart(parts, { ...thisMachine(), clusterCount: 2 }, async (part) => {
+    runs.set(part, await settleAll([target.first(part), target.recordWhole(part)]));
+    onProgress(`recorded ${runs.size} of ${parts.length} parts`);
+  });
+  // A store that its own table stops has that as a finding, and gets a record of the rest.
+  const doubt = [...runs.values()]
+    .flat()
+    .find((one) => one.isInconclusive && one.incidents.length === 0)?.failure;
+  if (doubt !== undefined) return { validated, doubt };
+  return {
+    validated,
+    record: new Map(
+      parts.map((part): [string, StoredPart] => [part.name, mergedRuns(runs.get(part)!)]),
+    ),
+  };
 }

@@ -17,10 +17,11 @@ export const shares = {
 
 /** What each stage of a comparison gets of the time that is left when it begins. */
 export const stageShares = {
+  /** After this, only the essential parts of the records start. */
+  records: 0.4,
   target: 0.9,
   /** The tests of the target, if they end with long ones that the baseline may have to repeat. */
   longTests: 0.5,
-  responses: 0.8,
   baseline: 0.7,
   trials: 0.98,
 } as const;

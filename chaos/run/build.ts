@@ -15,6 +15,7 @@ import { hasTag, type MakeCluster } from '../stage';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
 import { validateFully, type Validated, type ValidateOptions } from '../validate/validate';
 import { workloads } from '../workloads';
+import type { Part, PartContext, Recording } from '../record/facts';
 
 export interface WorkloadOptions extends Omit<ChaosOptions, 'target' | 'workload' | 'faults'> {
   /** Default 3. */
@@ -34,6 +35,7 @@ export interface Build extends AsyncDisposable {
   /** Prepares the build for running plans. @throws the error that keeps it from starting. */
   open(options: BuildOptions): Promise<OpenedBuild>;
   table(options: Omit<ValidateOptions, 'cluster'> & BuildOptions): Promise<Validated>;
+  record(part: Part, recording: Recording, context: PartContext): Promise<void>;
   requests(options: RequestsOptions): Promise<readonly CheckResult[]>;
   workload(name: string, options: WorkloadOptions): Promise<ChaosResult>;
   scenario(scenario: Scenario, options: Omit<ScenarioOptions, 'makeCluster'>): Promise<ScenarioRun>;
@@ -58,6 +60,7 @@ export function buildOf(choice: TargetChoice, signal: AbortSignal): Build {
         ...options,
         cluster: await makeCluster(options.directory, { memberCount: 1 }),
       }),
+    record: (part, recording, context) => part.record(recording, context),
     requests: (options) => checkRequests({ ...options, target: plain }),
     workload: (name, options) => runWorkload(makerOf(choice), name, options),
     scenario: (scenario, options) => {

@@ -37,8 +37,9 @@ export async function run(suite: Suite, options: RunOptions): Promise<RunReport>
   // Open both builds, so that each failure can be tried on the baseline as soon as it shows.
   await using comparison =
     baseline && (await openComparison({ suite, session, baseline, timeLeft, accept }));
-  // Schedule the tests, and then the saved plans of the listed defects that could excuse a failure.
-  const tested = await runTests(suite, comparison?.begin() ?? session);
+  // Compare their records. Then schedule the tests, and the saved plans of the listed defects that
+  // could excuse a failure.
+  const tested = await runTests(suite, (await comparison?.begin()) ?? session);
   const late = { ...session, deadlineSeconds: timeLeft() };
   const fixes = known && seen.store ? await provenFixes(tested, seen.store, late) : [];
   // Collect their outcomes, and mark what known.yaml accepts.

@@ -1,6 +1,5 @@
 /** Turns the flags of a command into tests. A full run, `--quick` and `chaos` are its presets. */
 import { API_SERVER_TEST_NAME } from '../apiserver/apiServerTest';
-import { planCounts } from '../baseline/sequentialPlans';
 import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../workloads/profile';
 import type { Amount } from '../schedule/job';
 import { EXPLORE } from '../searches/explore/explore';
@@ -61,10 +60,8 @@ export interface Suite extends Schedule {
   readonly preset: Preset;
   /** Whether each history has a folder of its own in the run. */
   readonly isNested: boolean;
-  /** The file of the plan whose responses a comparison looks at, or how many it draws. */
-  readonly comparedPlans: string | number;
-  /** Whether a feature that only the baseline serves is a failure. Default false. */
-  readonly comparesFeatures?: boolean;
+  /** The plan whose responses a comparison looks at, in place of the whole records. */
+  readonly planFile?: string | undefined;
   /** Whether it has long tests, which a baseline may have to repeat. */
   readonly hasLongTests: boolean;
 }
@@ -96,7 +93,7 @@ export function select(preset: Preset, flags: Selectors, simulate: Simulate): Su
     preset,
     tests: chosen.map((scenario) => scenarioTest(scenario, series)),
     isNested: true,
-    comparedPlans: flags.plan ?? planCounts[series.isShort ? 'short' : 'usual'],
+    planFile: flags.plan,
     hasLongTests: !chosen.every(isTimed),
   };
   if (preset === 'full') return withFullRun(suite, flags, simulate);
@@ -105,7 +102,6 @@ export function select(preset: Preset, flags: Selectors, simulate: Simulate): Su
     ...suite,
     isSerial: true,
     partsWithin: (seconds) => (seconds === undefined ? undefined : orderOf(chosen, seconds)),
-    comparesFeatures: flags.plan === undefined && chosen.some(({ name }) => name === EXPLORE),
   };
 }
 
@@ -166,8 +162,6 @@ function withFullRun(suite: Suite, flags: Selectors, simulate: Simulate): Suite 
     ],
     isNested,
     partsWithin: (deadline) => (deadline === undefined ? undefined : fullParts),
-    // A user who asks for few cases gets as few plans for the comparison of responses.
-    comparedPlans: Math.min(planCounts.usual, cases || planCounts.short),
   };
 }
 

@@ -68,6 +68,8 @@ export interface SessionOptions {
   readonly build: Build;
   /** The build with which it is compared. Default none. */
   readonly other?: Build | undefined;
+  /** The conformance table, if a comparison has made it already. */
+  readonly table?: Validated | undefined;
   readonly settings: Settings;
   /** The time from now until the tests must have ended. Default: no deadline. */
   readonly deadlineSeconds?: number | undefined;

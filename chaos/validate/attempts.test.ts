@@ -35,7 +35,7 @@ it('a row that the machine was too busy for is tried again alone', async () => {
   };
   const validation = new Validation(stage, new Attempts(stage, 'puts'));
   await machine.run(validation.run([{ run } as never]));
-  expect([...validation.outcomes.values()]).toEqual([{ result: 'works' }]);
+  expect([...validation.outcomes.values()]).toMatchObject([{ result: 'works' }]);
 });
 
 it('a row that the machine is too busy for makes the table incomplete', async () => {

@@ -9,6 +9,7 @@ import { unsupportedReason } from '../targets/target';
 import { RequestFailed, Untestable } from './assertions';
 import type { Probe } from './probe';
 import { ProbeContext, type Deviation, type WriteMode } from './probeContext';
+import { collectingTap, type WireCall } from '../../src/client/wireTap';
 
 export interface Attempt {
   readonly result: ApiResult;
@@ -20,6 +21,8 @@ export interface Attempt {
   readonly plan?: ProbeContext['plan'];
   /** The requests and their responses, if the row did not work. */
   readonly lines?: readonly string[];
+  /** The calls as they were on the wire, and the prefix of their keys. */
+  readonly wire?: { readonly calls: readonly WireCall[]; readonly prefix: string };
 }
 
 const WITHHELD_REASON = 'on a live cluster, requests may touch only the keys of this run';
@@ -60,7 +63,8 @@ export class Attempts {
     // On a live cluster, lease ids are in the run's range.
     const leaseId = String((part?.leaseRoot ?? LEASE_ROOT_DEFAULT) + BigInt(number));
     // A request that blocks its connection must not block those of other rows.
-    const client = stage.connect();
+    const calls: WireCall[] = [];
+    const client = stage.connect({ tap: collectingTap((call) => calls.push(call)) });
     this.unansweredCount += 1;
     const recorder = new HistoryRecorder({ clock: stage.recordings.clock });
     new RequestLog().observe(client, recorder, stage.names);
@@ -82,11 +86,14 @@ export class Attempts {
       headerless: this.headerless,
     };
     const ctx = new ProbeContext(client, stage.storeKey(key), leaseId, settings);
+    const wire = { calls, prefix: ctx.key };
     try {
       await run(ctx);
-      return ctx.deviation ? { result: 'differs', ...ctx.deviation } : { result: 'works' };
+      return ctx.deviation
+        ? { result: 'differs', ...ctx.deviation, wire }
+        : { result: 'works', wire };
     } catch (error) {
-      return { ...attemptOf(error as Error), ...evidence() };
+      return { ...attemptOf(error as Error), ...evidence(), wire };
     } finally {
       client.close();
     }

@@ -59,23 +59,7 @@ function findingOfRow(row: Row, outcome: Outcome, profile: ProfileName): ProvenF
   return { finding, lines };
 }
 
-/** Its signature differs from that of a wrong response, which the other build may give. */
-function failureOfLostRow(row: Row, outcome: Outcome, profile: ProfileName): ProvenFinding {
-  const { finding, lines } = findingOfRow(row, outcome, profile);
-  return { finding: { ...finding, signature: `${finding.signature}:unsupported` }, lines };
-}
-
-/** A store may reject a row as unsupported, unless another build serves it. */
-export interface LostRows {
-  readonly rows: readonly Row[];
-  /** Why the other build could not be asked about every rejected row. */
-  readonly doubt?: string | undefined;
-}
-
-export function resultsOfTable(
-  { table, outcomes, incidents }: Validated,
-  lost: LostRows = { rows: [] },
-): readonly CheckResult[] {
+export function resultsOfTable({ table, outcomes, incidents }: Validated): readonly CheckResult[] {
   const { findings, profile, stopReason } = table;
   const evidence = {
     counts: { behaviours: findings.filter(({ result }) => result === 'works').length },
@@ -83,7 +67,6 @@ export function resultsOfTable(
   const all = [
     ...incidents,
     ...[...outcomes].flatMap((one) => failureOfRow(...one, profile) ?? []),
-    ...lost.rows.map((row) => failureOfLostRow(row, outcomes.get(row)!, profile)),
   ];
   const distinct = [...groupBy(all, ({ finding }) => finding.signature).values()];
   const results = distinct.map(([first], i) => {
@@ -93,12 +76,9 @@ export function resultsOfTable(
       ...withSteps(lines),
     });
   });
-  const reason =
-    stopReason === undefined
-      ? lost.doubt
-      : `only ${outcomes.size} of ${findings.length} rows were tested; ${stopReason}`;
-  if (reason === undefined)
+  if (stopReason === undefined)
     return results.length > 0 ? results : [passed(behavioursCheck, evidence)];
+  const reason = `only ${outcomes.size} of ${findings.length} rows were tested; ${stopReason}`;
   return [
     ...results,
     inconclusive(numbered(behavioursCheck, results.length + 1), evidence, reason),

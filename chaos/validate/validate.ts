@@ -121,7 +121,14 @@ function withoutConsequences(outcomes: readonly [Row, Outcome][]): Outcomes {
       if (outcome.result !== 'wrong' || outcome.incident) return [row, outcome];
       const wrongRow = wrongBasisOf(row) ?? row;
       const how = `it builds on the wrong row "${wrongRow.title}", and fails too: ${outcome.how}`;
-      return [row, { ...outcome, wrongRow, ...(wrongRow !== row && { result: 'notTested', how }) }];
+      return [
+        row,
+        {
+          ...outcome,
+          wrongRow,
+          ...(wrongRow !== row && { result: 'notTested', how, ownHow: outcome.how }),
+        },
+      ];
     }),
   );
 }

@@ -22,6 +22,8 @@ export interface Outcome extends Attempt {
   readonly incident?: Incident;
   /** If the row's check failed: the row itself, or the wrong one that it builds on. */
   readonly wrongRow?: Row;
+  /** How it has failed, if `how` begins with the row that it builds on. */
+  readonly ownHow?: string | undefined;
   /** Set if the row was waiting when the store hung, and could not be tried again. */
   readonly isUnproven?: true;
 }

@@ -25,10 +25,13 @@ jobs:
           done
       # This is the tarball of raft-crucible, which the repository has committed.
       - run: npm install --ignore-scripts --prefix . ./base/tools/raft-crucible-*.tgz
+      # This step prints only the titles of what changed. Those of the records come before the search starts.
       - run: |
+          set -o pipefail
           mkdir reports
           npx crucible verify etcd:branch/bin/etcd --baseline etcd:base/bin/etcd --diff change.diff \
-            --minutes 20 --seed "$GITHUB_RUN_ID" >reports/log 2>&1
+            --minutes 20 --seed "$GITHUB_RUN_ID" 2>&1 | tee reports/log |
+            sed -nuE '/^ /!h; G; /\n(RECORD|CHANGED|FIXED|REGRESSION):/P'
       # If there is no summary, no test has run, and the log says why.
       - if: always()
         run: |

@@ -1,14 +1,14 @@
 /** Renders the lists of what changed, for a terminal, for Markdown and for a page. */
 import { escapeMarkdown } from '../../src/basics/escapes';
 import { fitLines, hanging } from '../../src/basics/wrap';
-import type { ChangeSection } from '../changeText';
+import { isMinor, type ChangeSection } from '../changeText';
 import { printable } from '../terminal';
 import { collapsible, section, tag, tags, type Markup } from './markup';
 
 /** A summary has a size limit. The page lists all. */
 const MARKDOWN_ITEMS_MAX = 30;
 
-/** With `isFull`, a changed response is followed by its steps. */
+/** With `isFull`, a change is followed by its details. */
 export function changeLines(
   { title, items }: ChangeSection,
   columns: number,
@@ -26,7 +26,7 @@ export function changeLines(
 export function changeMarkdown({ kind, title, items }: ChangeSection): readonly string[] {
   const lines = items.slice(0, MARKDOWN_ITEMS_MAX).map(({ text }) => `- ${escapeMarkdown(text)}`);
   if (items.length > lines.length) lines.push(`- and ${items.length - lines.length} more`);
-  if (kind !== 'unchanged') return ['', `## ${title}`, '', ...lines];
+  if (!isMinor({ kind })) return ['', `## ${title}`, '', ...lines];
   return [
     '',
     `<details><summary>${title} (${items.length})</summary>`,
@@ -41,10 +41,10 @@ export function changeMarkup(sections: readonly ChangeSection[]): Markup | undef
   const lists = sections.map(({ kind, title, items }) => {
     const entries = items.map(({ text, lines }) => [
       text,
-      lines && collapsible('Steps', tag('pre', lines.join('\n'))),
+      lines && collapsible('Details', tag('pre', lines.join('\n'))),
     ]);
     const list = tag('ul.remarks', tags('li', entries));
-    return kind === 'unchanged'
+    return isMinor({ kind })
       ? collapsible(`${title} (${items.length})`, list)
       : [tag('h3', title), list];
   });

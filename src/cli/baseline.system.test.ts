@@ -3,16 +3,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openBuild } from '../../chaos/baseline/openBuild';
-import { compareResponses } from '../../chaos/baseline/responses';
-import { validateWithBaseline } from '../../chaos/baseline/validation';
 import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
-import { tableTest } from '../../chaos/run/kinds/table';
-import { runSuite } from '../../chaos/run/testing/parts';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
-import { overallVerdict, type RunReport } from '../../reports';
+import type { RunReport } from '../../reports';
 import { op } from '../history';
 
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');
@@ -46,13 +41,8 @@ function chaos(words: string) {
 
 const latest = (file: string) => readFileSync(join(DIRECTORY, 'runs', 'latest', file), 'utf8');
 
-const etcd = (name: string) =>
-  ({ kind: 'etcd', runtime: 'process', binary: join(DIRECTORY, name) }) as const;
-const { signal } = new AbortController();
-
 const good = etcdWith('good', '');
 const broken = etcdWith('broken', '--max-txn-ops=1');
-etcdWith('short-lived', '', 'mkdir "$0.started" 2>/dev/null || exit 1');
 writePlan('txn.json', op.txn({ success: [op.put('a', '1'), op.put('b', '1')] }));
 // This request is too long and repeats a key, so a build may reject it for either reason.
 writePlan('invalid.json', op.txn({ success: Array.from({ length: 129 }, () => op.put('a', '1')) }));
@@ -60,12 +50,13 @@ writePlan('invalid.json', op.txn({ success: Array.from({ length: 129 }, () => op
 describeWithEtcd('a comparison with a baseline', () => {
   it('fails on a defect that the baseline lacks, which leads every report', () => {
     const run = chaos(`--plan txn.json --target ${broken} --baseline ${good}`);
-    expect(run).toMatchObject({ status: 1, outcomes: ['regression'] });
+    // The model and the record each object.
+    expect(run).toMatchObject({ status: 1, outcomes: ['regression', 'regression'] });
     expect(latest('summary.md')).toMatch(/^# ❌ Regression: /);
     expect(latest('junit.xml')).toMatch(
       /<\/properties>\s*<testcase[^>]*><failure message="Regression: /,
     );
-    expect(latest('index.html')).toMatch(/<title>[^<]*1 regression/);
+    expect(latest('index.html')).toMatch(/<title>[^<]*2 regressions/);
   }, 600_000);
 
   it.each([
@@ -114,57 +105,13 @@ describeWithEtcd('a comparison with a baseline', () => {
     });
   }, 600_000);
 
-  it('compares the responses to a request that both builds reject', async () => {
-    const place = { profile: 'etcd', directory: join(DIRECTORY, 'nested'), signal } as const;
-    const build = await openBuild(etcd('broken'), place);
-    const steps = [op.txn({ success: [op.txn({ success: [op.put('a', '1')] })] })];
-    const { counts, doubt } = await compareResponses({
-      builds: { target: build, baseline: build },
-      plans: [{ cluster: { members: 1 }, steps }],
-      signal,
-      onProgress: () => undefined,
-    });
-    expect([counts.plans, doubt]).toEqual([1, undefined]);
+  it('lists a difference that comes after a login', () => {
+    const long = op.txn({ success: Array.from({ length: 129 }, () => op.put('a', '1')) });
+    writePlan('login.json', { f: 'access', value: { change: 'enable' } }, { ...long, user: 'u1' });
+    const roomy = etcdWith('roomy', '--max-txn-ops=200');
+    const { changes } = chaos(`--plan login.json --target ${roomy} --baseline ${good}`);
+    expect(changes).toMatchObject([{ title: expect.stringContaining('as u1') as string }]);
   }, 600_000);
-
-  it.each([
-    ['table', 'good', 'fail', ['api:transactions-transactions-within-transactions:unsupported']],
-    ['table', 'broken', 'ok', []],
-    ['table', 'short-lived', 'unknown', []],
-    ['survey', 'good', 'fail', ['unsupported:nesting', 'unsupported:data']],
-    ['survey', 'broken', 'ok', []],
-  ])(
-    'by the %s of what the target rejects, with a %s baseline, gives %s',
-    async (method, name, verdict, regressions) => {
-      const rows = ['put and get', ...(method === 'table' ? ['nested transactions'] : [])];
-      const { baseline, properties } = await runSuite(
-        { tests: [tableTest(rows)], comparesFeatures: method === 'survey' },
-        { target: etcd('broken'), baseline: etcd(name) },
-        { seed: '', directory: join(DIRECTORY, `${method}-${name}`) },
-      );
-      expect(baseline!.findings).toMatchObject(
-        regressions.map((signature) => ({ signature, outcome: 'regression' })),
-      );
-      expect(overallVerdict(properties)).toBe(verdict);
-    },
-    600_000,
-  );
-
-  it('in validate has the rows that got worse as its regressions', async () => {
-    const { baseline, findings } = await validateWithBaseline({
-      targets: { target: etcd('broken'), baseline: etcd('good') },
-      planCount: 0,
-      directory: join(DIRECTORY, 'validate'),
-      signal,
-      onProgress: () => undefined,
-    });
-    const limited = findings.filter(({ how = '' }) => how.includes('too many operations'));
-    const regressions = baseline.findings.filter(({ outcome }) => outcome === 'regression');
-    expect(regressions).not.toEqual([]);
-    expect(limited.map(({ what }) => what)).toEqual(
-      expect.arrayContaining(regressions.map(({ signature }) => signature)),
-    );
-  }, 1_200_000);
 });
 
 describeWithEtcd('an accepted plan', () => {

@@ -12,7 +12,7 @@ import { targetFromOptions, type TargetOptions } from './verify/targetOptions';
 export const baselineFlags = {
   '--baseline <target>':
     'fail only on regressions since another build: a target, or accepted:DIR of a nightly job',
-  '--fail-on-change': 'with --baseline: fail if any response differs',
+  '--fail-on-change': 'fail on any change in the record of the build, not only on a harmful one',
 } satisfies Flags;
 
 export const diffFlag = {
@@ -33,9 +33,10 @@ export interface Baseline {
 /** The baseline gets the same settings as the target. @throws UsageError if it cannot. */
 export function baselineFromOptions(
   options: TargetOptions & OptionsOf<typeof baselineFlags>,
+  mayHaveRecord = false,
 ): Baseline | undefined {
   const { baseline, failOnChange: failsOnChange = false } = options;
-  if (baseline === undefined && failsOnChange)
+  if (baseline === undefined && failsOnChange && !mayHaveRecord)
     throw new UsageError('--fail-on-change needs --baseline TARGET');
   if (baseline === undefined) return undefined;
   const accepted = acceptedBuildIn(baseline);

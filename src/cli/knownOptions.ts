@@ -42,7 +42,7 @@ export const knownFlag = {
 export const knownFlags = {
   ...knownFlag,
   '--update-known':
-    "add this run's findings to the --known file for 90 days, and store their plans beside it",
+    "add this run's findings to the --known file for 90 days, with plans or a record beside it",
 };
 
 /** Reads the `--known` file before the run, so that a bad file does not waste a long run. */

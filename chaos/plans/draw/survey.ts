@@ -8,7 +8,6 @@ import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';
 import { requestOf } from '../format/plan';
 import type { GroundOptions } from '../run/ground';
-import { isAnswer } from '../run/reply';
 import { Sender } from '../run/sender';
 
 const SAMPLE_MS = 10_000;
@@ -16,8 +15,6 @@ const clusterSizes = [1, 3, 5];
 
 export interface Survey extends Pick<GroundOptions, 'hasOwnKeys' | 'fixedFlags'> {
   readonly scope: Scope;
-  /** The features whose sample got no response. Plans use them, since a hang is a finding. */
-  readonly unanswered: readonly FeatureName[];
 }
 
 export async function survey(stage: Stage, context: TestContext): Promise<Survey> {
@@ -35,7 +32,6 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
     isLive || isKubernetes ? undefined : await client.range({ key: '\0', end: '\0', limit: 1 });
   const hasOwnKeys = all?.type !== 'ok' || all.value.kvs.length > 0 || all.revision > 1;
   const sender = new Sender(client, stage.storeKey('survey/'), 0n);
-  const unanswered: FeatureName[] = [];
   const isSupported = async (name: FeatureName): Promise<boolean> => {
     if (!suits(name, { flags, isKubernetes, isLive })) return false;
     const { sample } = features[name];
@@ -48,9 +44,8 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
     );
     // A port without the gateway may not speak HTTP/1 at all.
     if (via) return reply.type === 'served';
-    if (reply.type === 'rejected' || 'isUnsupported' in reply) return false;
-    if (!isAnswer(reply)) unanswered.push(name);
-    return true;
+    // Plans use a feature whose sample got no response, since a hang is a finding.
+    return reply.type !== 'rejected' && !('isUnsupported' in reply);
   };
   const support = await Promise.all(featureNames.map(isSupported));
   const supported = featureNames.filter((_, i) => support[i]);
@@ -68,7 +63,7 @@ export async function survey(stage: Stage, context: TestContext): Promise<Survey
     isKubernetes,
     isLive,
   };
-  return { scope, unanswered, hasOwnKeys, fixedFlags: choices.fixed };
+  return { scope, hasOwnKeys, fixedFlags: choices.fixed };
 }
 
 /** Describes a cluster of each size. A cluster file gives the same size whatever is asked for. */

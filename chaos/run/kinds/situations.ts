@@ -21,8 +21,14 @@ export function situationsTest(names?: readonly string[], seconds?: number): Tes
     const { build, scheduler, progress } = session;
     // With `--auth`, default to the permission tests, since auth makes no difference to the others.
     const hasAuth = 'auth' in build.choice && build.choice.auth === true;
+    // A comparison has its own upgrade, from the baseline.
+    const isReplaced = ({ needs }: Situation): boolean =>
+      session.other !== undefined &&
+      needs.includes('upgrade') &&
+      !(build.choice.kind === 'etcd' && build.choice.newer);
     const chosen = situations.filter(
-      (one) => names?.includes(one.name) ?? (!hasAuth || hasTag(one, 'permissions')),
+      (one) =>
+        names?.includes(one.name) ?? ((!hasAuth || hasTag(one, 'permissions')) && !isReplaced(one)),
     );
     const early = new EarlyScripts(scheduler);
     const jobs = new SituationJobs(scheduler, {

@@ -49,17 +49,15 @@ export function workloadTests(names: readonly string[], count: number, clients: 
 /** Runs some tests as a full run of `verify` would. */
 export async function runSuite(
   suite: Partial<Suite> & Pick<Suite, 'tests'>,
-  { target, baseline }: { target: TargetChoice; baseline?: TargetChoice },
+  { target }: { target: TargetChoice },
   settings: Partial<Settings> & Pick<Settings, 'seed' | 'directory'>,
 ): Promise<RunReport> {
   await using build = buildOf(target, usual.signal);
-  await using other = baseline && buildOf(baseline, usual.signal);
   return await run(
-    { preset: 'full', isNested: true, comparedPlans: 0, hasLongTests: false, ...suite },
+    { preset: 'full', isNested: true, hasLongTests: false, ...suite },
     {
       ...quietly,
       build,
-      baseline: other && { build: other, failsOnChange: false },
       settings: { ...usual, ...settings },
     },
   );

@@ -1,29 +1,37 @@
-/** `crucible validate`: makes the conformance table of a store. */
+/** `crucible validate`: makes the conformance table of a store, and says what has changed. */
 import type { Command } from 'commander';
 import { makeTarget } from '../../../chaos';
-import { validateWithBaseline, type ComparedTable } from '../../../chaos/baseline/validation';
+import {
+  validateAndRecord,
+  validateWithBaseline,
+  validateWithRecord,
+  type Validation,
+} from '../../../chaos/baseline/validation';
 import { failureOfRow, resultsOfTable } from '../../../chaos/validate/results';
-import { validateFully, type Validated } from '../../../chaos/validate/validate';
+import { validateFully } from '../../../chaos/validate/validate';
 import {
   apiMarkdown,
   apiPage,
   apiText,
   type ApiTable,
   type MarkableReport,
+  type PropertyResult,
 } from '../../../reports';
-import { isFailedRow } from '../../../reports/apiRows';
+import { unacceptedCount } from '../../../reports/apiRows';
+import type { BaselineComparison } from '../../../reports/runReport';
 import { maskedResult } from '../../../reports/maskedResult';
 import { writeAtomically } from '../../../reports/writeAtomically';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
 import { exitCodeOf, exitCodes } from '../../runtime/command/exitCodes';
-import { startTask } from '../../runtime/command/interrupt';
+import { startTask, type Task } from '../../runtime/command/interrupt';
 import { orUsageError, UsageError } from '../../runtime/command/usageError';
 import { checkBinaries } from '../verify/binaryCheck';
 import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../verify/targetOptions';
 import { columnsOf } from '../../basics/wrap';
 import { examples, paragraph } from '../help/layout';
 import { htmlFlag, jsonFlag, newCommand, type Flags, type OptionsOf } from '../flags';
-import { knownFlags, markKnown, type KnownFile } from '../knownOptions';
+import { knownFlags, markKnown } from '../knownOptions';
+import { readRecord, recordFileOf, storeRecord } from '../knownRecords';
 import { writeMarkdownSection } from '../markdownSection';
 import { allowHelp } from '../verify/storeInUse';
 import { scratchDirectory } from '../scratchDirectory';
@@ -46,7 +54,7 @@ const helpSections = [
       'What Kubernetes needs of kine (the etcd API on SQL), for a README',
       'crucible validate cluster:kine-sqlite --profile kubernetes --markdown README.md',
     ],
-    ['The progress between two commits', 'crucible validate new.yaml --baseline old.yaml'],
+    ['What changed between two builds', 'crucible validate etcd:new/etcd --baseline etcd:old/etcd'],
     [
       "A live cluster: only calls that stay within the run's own keys",
       'crucible validate --endpoints 127.0.0.1:2379',
@@ -56,7 +64,8 @@ const helpSections = [
     'Exit codes: 0 no row fails, or --known accepts it; 1 a row is wrong or gets no response, a ' +
       'member hangs or crashes, or Kubernetes needs a row that is unsupported; 2 the machine ' +
       'was too busy for some rows; 64 bad usage. ' +
-      'With --baseline: 0 no regression, 1 a regression, 2 not all was compared.',
+      'With --baseline: 0 no regression, 1 a regression, 2 not all was compared. ' +
+      'A regression since the stored record of --known gives 1 too.',
   ),
 ];
 
@@ -72,57 +81,76 @@ export function validateCommand(): Command {
     .action(run);
 }
 
-async function run(_: unknown, options: OptionsOf<typeof flags>): Promise<void> {
+type Options = OptionsOf<typeof flags>;
+
+async function run(_: unknown, options: Options): Promise<void> {
   using task = startTask();
-  using directory = scratchDirectory('validate');
-  const { signal, progress } = task;
-  const baseline = baselineFromOptions(options);
-  if (baseline && options.known)
-    throw new UsageError('--baseline accepts all that the other build gets wrong; omit --known');
-  const target = targetFromOptions(options, task.print);
-  await checkBinaries(target, baseline?.target, task);
-  const onProgress = (text: string): void => progress.update(text);
-  const table: ApiTable & Partial<ComparedTable> = baseline
-    ? await validateWithBaseline({
-        targets: { target, baseline: baseline.target },
-        profile: options.profile,
-        directory: directory.path,
-        signal,
-        onProgress,
-      })
-    : withKnownRows(
-        await validateFully({
-          cluster: await makeTarget(target, directory.path, {}, signal),
-          profile: options.profile,
-          signal,
-          onProgress: (done, total, call) => onProgress(`${done} of ${total}: ${call}`),
-        }).finally(() => progress.clear()),
-        options.known,
-        signal.aborted,
-      );
-  progress.clear();
+  const { signal } = task;
+  const validation = await validationOf(options, task).finally(() => task.progress.clear());
+  const { validated, compared, baseline } = validation;
+  const { target: name, version } = validated.table;
+  // The entries have the same names as in `verify`, so that both commands can share one file.
+  const report: MarkableReport = {
+    properties: [...(baseline ? [] : resultsOfTable(validated)), ...(compared?.checks ?? [])],
+    notes: [],
+    target: { name, version, how: '', memberCount: 1 },
+  };
+  const { properties } = markKnown(report, options.known, signal.aborted);
+  const table = withChanges(withKnownRows(validation, properties), validation, {
+    ...report,
+    properties,
+  });
   const api = maskedResult(table);
   if (options.json) printJson(api);
   else process.stdout.write(apiText(api, columnsOf(process.stdout)));
-  if (api.doubt !== undefined) printWarning(`The comparison is incomplete: ${api.doubt}`);
+  if (api.doubt !== undefined)
+    printWarning(
+      `${compared ? 'The comparison is incomplete' : 'No record was stored'}: ${api.doubt}`,
+    );
   if (options.html !== undefined) writeAtomically(options.html, apiPage(api));
   // An interrupted run must not replace a published table with a partial one.
   if (options.markdown !== undefined && !signal.aborted) publish(options.markdown, api);
+  const hasChanged = compared?.checks.some(
+    ({ id }) => !properties.find((one) => one.id === id)!.known,
+  );
+  if (hasChanged && !options.json)
+    printWarning(
+      '--html FILE shows the facts of each change. --known FILE --update-known accepts them.',
+    );
   const hasGaps = (table.doubt ?? table.stopReason) !== undefined;
-  const verdict = hasFailed(table, baseline?.failsOnChange) ? 'fail' : hasGaps ? 'unknown' : 'ok';
+  const verdict =
+    hasChanged || (!baseline && unacceptedCount(table) > 0) ? 'fail' : hasGaps ? 'unknown' : 'ok';
   process.exitCode = signal.aborted ? exitCodes.interrupted : exitCodeOf(verdict);
 }
 
-/** The entries have the same names as in `verify`, so that both commands can share one file. */
-function withKnownRows(
-  validated: Validated,
-  file: KnownFile | undefined,
-  isInterrupted: boolean,
-): ApiTable {
+async function validationOf(options: Options, task: Task): Promise<Validation> {
+  using scratch = scratchDirectory('validate');
+  const { profile, known, failOnChange: failsOnChange = false } = options;
+  const { signal, progress } = task;
+  const baseline = baselineFromOptions(options, known !== undefined);
+  const target = targetFromOptions(options, task.print);
+  await checkBinaries(target, baseline?.target, task);
+  const onProgress = (text: string): void => progress.update(text);
+  const work = { target, profile, signal, failsOnChange, onProgress, directory: scratch.path };
+  if (baseline) return await validateWithBaseline(baseline.target, work);
+  const cluster = await makeTarget(target, scratch.path, {}, signal);
+  const file = known && recordFileOf(known.path, cluster.description.target, profile);
+  if (known?.isUpdated) {
+    const validation = await validateAndRecord(work);
+    progress.clear();
+    if (validation.record && !signal.aborted) storeRecord(file!, validation.record);
+    return validation;
+  }
+  const record = file && readRecord(file);
+  if (record) return await validateWithRecord(record, work);
+  if (failsOnChange) throw new UsageError(`--fail-on-change needs --baseline TARGET, or ${file}`);
+  const onRow = (done: number, total: number, row: string): void =>
+    onProgress(`${done} of ${total}: ${row}`);
+  return { validated: await validateFully({ cluster, profile, signal, onProgress: onRow }) };
+}
+
+function withKnownRows({ validated }: Validation, properties: readonly PropertyResult[]): ApiTable {
   const { table, outcomes, incidents } = validated;
-  const target = { name: table.target, version: table.version, how: '', memberCount: 1 };
-  const report: MarkableReport = { properties: resultsOfTable(validated), notes: [], target };
-  const { properties } = markKnown(report, file, isInterrupted);
   const markOf = (failure: ReturnType<typeof failureOfRow>): { readonly known?: string } => {
     const { known } =
       properties.find((one) => one.finding?.signature === failure?.finding.signature) ?? {};
@@ -141,15 +169,33 @@ function withKnownRows(
   };
 }
 
+function withChanges(table: ApiTable, validation: Validation, report: MarkableReport): ApiTable {
+  const { compared, baseline } = validation;
+  const untried = compared?.findings.find(({ outcome }) => outcome === 'untried');
+  const doubt = untried ? `"${untried.title}": ${untried.reason}` : (compared ?? validation).doubt;
+  const doubted = { ...table, ...(doubt && { doubt }) };
+  if (compared === undefined) return doubted;
+  const findings = compared.findings.map((trial) => {
+    const { known } =
+      report.properties.find((one) => one.trial?.signature === trial.signature) ?? {};
+    return { ...trial, ...(known && { known }) };
+  });
+  const { responses, record } = compared;
+  const comparison: BaselineComparison = {
+    target: (baseline ?? report).target,
+    findings,
+    responses,
+    record,
+  };
+  if (baseline === undefined) return { ...doubted, sinceRecord: comparison };
+  const rows = table.findings.map((row, i) => ({
+    ...row,
+    before: baseline.table?.findings[i]?.result ?? 'notTested',
+  }));
+  return { ...doubted, findings: rows, baseline: comparison };
+}
+
 function publish(file: string, api: ApiTable): void {
   const name = `the ${api.profile} table of crucible validate`;
   orUsageError(`--markdown ${file}`, () => writeMarkdownSection(file, name, apiMarkdown(api)));
-}
-
-function hasFailed(api: ApiTable, failsOnChange = false): boolean {
-  const { findings, incidents, profile, baseline } = api;
-  const failures = [...incidents, ...findings.filter((row) => isFailedRow(row, profile))];
-  if (baseline === undefined) return failures.some(({ known }) => known === undefined);
-  const hasRegression = baseline.findings.some(({ outcome }) => outcome === 'regression');
-  return hasRegression || (failsOnChange && baseline.responses.length > 0);
 }

@@ -74,6 +74,7 @@ it.concurrent('validate accepts the rows of --known, and ends with the new ones'
   expect(findings.some(({ known }) => known)).toBe(true);
   const second = await run(validate, `${DROPS_COUNT},KV.Range ignores RangeRequest.revision`);
   expect(second.code).toBe(1);
-  const ending = second.stdout.slice(second.stdout.lastIndexOf(' works '));
+  const ending = second.stdout.slice(second.stdout.lastIndexOf('  works '));
   expect(ending).toContain('get: a past revision');
+  expect(ending).toMatch(/against\s+the\s+stored\s+record/);
 });

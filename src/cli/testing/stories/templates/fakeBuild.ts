@@ -24,6 +24,7 @@ import { op } from '../../../../history';
 import { FakeStore, type Weather } from '../fakeStore';
 import { drawn, scope, stageOf } from '../job';
 import { OPTION_ROW, SAVED_SITUATION, type FakeDefect } from './defects';
+import { rowsPart } from '../../../../../chaos/record/parts/rows';
 
 export interface Conditions {
   /** How many times as long as usual everything takes. */
@@ -36,7 +37,15 @@ export interface Conditions {
 export type Rates = ReadonlyMap<FakeDefect, number | string>;
 
 /** The usual times on two cores, beside other tests. */
-const usualSeconds = { member: 2, step: 0.25, rows: 2, table: 15, workload: 40, requests: 50 };
+const usualSeconds = {
+  member: 2,
+  step: 0.25,
+  rows: 2,
+  part: 8,
+  table: 15,
+  workload: 40,
+  requests: 50,
+};
 /** It has idle cores in one sample of four, and so runs few more tests than it must. */
 export const machine: Machine = {
   cores: 2,
@@ -91,12 +100,11 @@ export class FakeBuild implements Build {
     Promise.resolve({
       report,
       scope: { ...scope, features: new Map([1, 3].map((size) => [size, this.features])) },
-      unanswered: [],
       groundUntil: (signal) => this.groundUntil(signal),
     });
 
   readonly table: Build['table'] = async ({ profile, only, signal, onTarget }) => {
-    const rows = rowsOf(profile).filter(({ what }) => only!.includes(what));
+    const rows = rowsOf(profile).filter(({ what }) => only?.includes(what) ?? true);
     this.log.push('api');
     onTarget?.(report);
     await this.wait(usualSeconds[rows.length > 9 ? 'table' : 'rows'], signal);
@@ -125,6 +133,13 @@ export class FakeBuild implements Build {
       incidents: [],
     };
     return { table, outcomes, incidents: [] };
+  };
+
+  /** Only the rows can differ. The other parts take their time, and have one fact. */
+  readonly record: Build['record'] = async (part, recording, context) => {
+    if (part === rowsPart) return part.record(recording, context);
+    await this.wait(usualSeconds.part, context.signal);
+    recording.add({ kind: 'call', subject: 'Range', seen: { outcome: 'served' } });
   };
 
   readonly requests: Build['requests'] = async ({ seed, amount, signal, leads = [] }) => {
@@ -223,16 +238,10 @@ export class FakeBuild implements Build {
 
   private groundUntil(signal: AbortSignal): Ground {
     const run: Ground['run'] = async (plan, options) => {
-      const { observer } = options;
-      // The plans that are only recorded have no step that waits.
-      const stepSeconds = observer ? 0 : usualSeconds.step * plan.steps.length;
+      const stepSeconds = usualSeconds.step * plan.steps.length;
       await this.wait(usualSeconds.member * plan.cluster.members + stepSeconds, signal);
       signal.throwIfAborted();
-      if (observer === undefined) return this.store.run(plan, options);
-      // Both builds give the same response to the plans that are only recorded.
-      const call = () => Promise.resolve(observer.tap({ path: '/etcdserverpb.KV/Range' } as never));
-      await observer.around(op.range('a'), op.range('a'), call as never);
-      return { lines: [] } as never;
+      return this.store.run(plan, options);
     };
     return { run } as Ground;
   }

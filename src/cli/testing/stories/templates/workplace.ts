@@ -19,7 +19,7 @@ export function templateLine(
   values: Readonly<Record<string, string>>,
 ): string {
   const text = readFileSync(join(packageDirectory(), 'docs/nightly', file), 'utf8');
-  let [line] = RegExp(`${start}.*?(?= >| "\\$@"| --webhook)`).exec(
+  let [line] = RegExp(`${start}.*?(?= 2?>| "\\$@"| --webhook)`).exec(
     text.replaceAll(/ \\\n */g, ' '),
   )!;
   for (const [name, value] of Object.entries(values)) line = line.replaceAll(name, value);

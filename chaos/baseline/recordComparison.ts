@@ -1,0 +1,127 @@
+/** The first stage of `verify`, `chaos` and `replay` with a baseline: it compares the records. */
+import { join } from 'node:path';
+
+import { defineCheck } from '../../models';
+import { passed, skipped, type CheckResult } from '../../reports';
+import { describeRecord } from '../../reports/changeText';
+import { counted } from '../../src/basics/words';
+import type { ActivityName } from '../plans/format/ledgerSteps';
+import { readPlan } from '../plans/format/planFile';
+import { compareRecords } from '../record/compareRecords';
+import type { Part, Recording } from '../record/facts';
+import { partsOf } from '../record/parts';
+import { planPart } from '../record/parts/plans';
+import { rowsPart } from '../record/parts/rows';
+import { UPGRADE } from '../record/parts/upgrade';
+import { Recorder } from '../record/recorder';
+import { resultsOfRecords, type RecordResults } from '../record/results';
+import type { Build } from '../run/build';
+import type { Suite } from '../run/select';
+import type { SessionOptions } from '../run/test';
+import { API } from '../validate/results';
+import type { Validated } from '../validate/validate';
+import type { OpenedBuild, Pair, Side } from './openBuild';
+
+const upgradeCheck = defineCheck({
+  id: 'baseline/upgrade',
+  title: 'A cluster keeps its keys, leases, users and members in an upgrade from the baseline',
+  failureTitle: 'An upgrade from the baseline failed',
+  category: 'outage',
+  evidence: { rolls: 1 },
+});
+
+export interface RecordStage {
+  readonly suite: Suite;
+  readonly session: SessionOptions;
+  readonly builds: Pair<Build>;
+  readonly opened: Pair<OpenedBuild>;
+  readonly failsOnChange: boolean;
+  readonly scratch: string;
+  readonly signal: AbortSignal;
+  /** The time after which no optional part starts. Default: there is no deadline. */
+  readonly seconds: number | undefined;
+}
+
+export interface RecordOutcome extends RecordResults {
+  /** The table of each build, which its tests need not make again. */
+  readonly tables: Pair<Validated | undefined>;
+  /** The activities in which the builds sync or rename differently. */
+  readonly changedActivities: readonly ActivityName[];
+}
+
+function partsFor({ suite: { planFile }, builds, session }: RecordStage): readonly Part[] {
+  if (planFile === undefined)
+    return partsOf(builds.target.choice, session.settings.profile, builds.baseline.choice);
+  const plan = readPlan(planFile);
+  // The clients of a ledger work concurrently, so their responses differ from run to run.
+  return plan.cluster.ledger ? [] : [planPart('the plan', plan, false)];
+}
+
+/** A failed upgrade is a change, or else the baseline fails a rolling restart in the same way. */
+function upgradeResults(recording: Recording | undefined): readonly CheckResult[] {
+  if (recording === undefined) return [];
+  const rolls = [...recording.facts.values()].map(({ seen }) => Object.keys(seen).length === 1);
+  if (rolls[0]) return [passed(upgradeCheck, { counts: { rolls: rolls.filter(Boolean).length } })];
+  return rolls.length > 0
+    ? []
+    : [skipped(upgradeCheck, recording.failure ?? recording.skipped[0]!)];
+}
+
+export async function compareRecordsOf(stage: RecordStage): Promise<RecordOutcome> {
+  const {
+    suite,
+    session,
+    builds,
+    opened,
+    scratch,
+    signal,
+    failsOnChange,
+    seconds = Infinity,
+  } = stage;
+  const { settings, progress, machine } = session;
+  const { profile } = settings;
+  const recorderOf = (side: Side): Recorder => {
+    const onTarget = side === 'target' ? settings.onTarget : undefined;
+    return new Recorder(
+      builds[side],
+      { profile, signal, onTarget, directory: join(scratch, `${side}-record`) },
+      opened[side],
+    );
+  };
+  const [target, baseline] = [recorderOf('target'), recorderOf('baseline')];
+  const lastStartMs = performance.now() + seconds * 1_000;
+  const compared = await compareRecords({
+    parts: partsFor(stage),
+    target,
+    baseline,
+    machine,
+    checksTable: suite.tests.some(({ name }) => name === API),
+    hasTime: () => performance.now() < lastStartMs,
+    onProgress: progress.update,
+  });
+  // The old failures of a run are those of its own tests.
+  const changes = compared.changes.filter(({ trial }) => trial?.outcome !== 'both');
+  const listed = changes.filter(({ partOf, trial }) => !partOf && trial?.outcome !== 'untried');
+  for (const { title, trial } of listed)
+    progress.line(`${trial?.outcome.toUpperCase() ?? 'CHANGED'}: ${title}`);
+  const doubt =
+    (compared.doubt ?? compared.summary.omitted) ? ' The comparison is incomplete.' : '';
+  progress.line(
+    `RECORD: ${counted(listed.length, 'change')}. ${describeRecord(compared.summary)}.${doubt}`,
+  );
+  const results = resultsOfRecords(
+    { ...compared, changes },
+    { profile, failsOnChange, planDirectory: join(settings.directory, 'responses') },
+  );
+  const tableOf = async (recorder: Recorder) => (await recorder.recorded(rowsPart.name))?.validated;
+  return {
+    ...results,
+    checks: [...results.checks, ...upgradeResults(await target.recorded(UPGRADE))],
+    tables: { target: await tableOf(target), baseline: await tableOf(baseline) },
+    changedActivities: changes.flatMap(({ differences }) =>
+      differences.flatMap(({ fact }) =>
+        fact.kind === 'files' ? (fact.subject as ActivityName) : [],
+      ),
+    ),
+  };
+}

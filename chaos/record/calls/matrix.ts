@@ -1,0 +1,98 @@
+/**
+ * Says which forms of the calls are sent in which settings. The whole product is too large, so
+ * every form meets each caller, way and state, and the ordinary forms meet each pair of those.
+ */
+import type { Part } from '../facts';
+import { CallRecorder, type Round } from './callRecorder';
+import { callers, logins, namesIn, states, ways, type Setting, type State } from './settings';
+
+const allCallers = namesIn(callers);
+const allWays = [undefined, ...namesIn(ways)];
+
+const everyForm = (setting: Setting): Round => ({
+  setting,
+  kinds: ['ordinary', 'option', 'boundary'],
+});
+const ordinaryForms = (setting: Setting): Round => ({ setting, kinds: ['ordinary'] });
+
+function partOf(name: string, ...rounds: readonly Round[]): Part {
+  return {
+    name: `calls ${name}`.trim(),
+    record: (recording, context) => new CallRecorder(recording, context, rounds).record(),
+  };
+}
+
+/** Pairs each caller and way with a state. Over the five shifts, each caller meets each way. */
+function pairsIn(state: State, shift: number): Part {
+  const rounds = allCallers.map((caller, i) => {
+    const way = allWays[(i + shift) % allWays.length];
+    // Without a quorum, the former leader is a follower, and the other voter is down.
+    return ordinaryForms({
+      state,
+      caller,
+      way: state === 'noQuorum' && way === 'follower' ? undefined : way,
+    });
+  });
+  return partOf(`${states[state]}, by caller`, ...rounds);
+}
+
+/** A state may reject what a way would have let through, so these pairs get a healthy one too. */
+function byCaller(way: Setting['way']): readonly Round[] {
+  return (['nobody', 'guest', 'root'] as const).map((caller) => ordinaryForms({ way, caller }));
+}
+
+function loginPart(login: keyof typeof logins, ...some: readonly Setting['way'][]): Part {
+  const others = some.map((way) => ordinaryForms({ login, caller: 'editor', way }));
+  return partOf(
+    logins[login],
+    ordinaryForms({ login, caller: 'guest' }),
+    ordinaryForms({ login, caller: 'root' }),
+    ...others,
+  );
+}
+
+const plain: Part = { ...partOf('', everyForm({})), isEssential: true };
+const afterPlain = (...parts: readonly Part[]): readonly Part[] =>
+  parts.map((part) => ({ ...part, after: plain }));
+
+/** Served writes cost most, so root and the follower meet every form only together with a state. */
+export const basicCallParts: readonly Part[] = [
+  plain,
+  ...afterPlain(
+    partOf(
+      'by caller',
+      ...allCallers.map((caller) =>
+        (caller === 'root' || caller === 'editor' ? ordinaryForms : everyForm)({ caller }),
+      ),
+    ),
+  ),
+];
+
+/** The simplest settings come first, so that a change is named by the fewest conditions. */
+export const otherCallParts = afterPlain(
+  ...(['proxy', 'gateway'] as const).map((way) =>
+    partOf(ways[way], everyForm({ way }), ...byCaller(way)),
+  ),
+  partOf(callers.editor, everyForm({ caller: 'editor' })),
+  partOf(
+    'at other members',
+    ordinaryForms({ way: 'follower' }),
+    everyForm({ way: 'learner' }),
+    ...byCaller('follower'),
+    ...byCaller('learner'),
+  ),
+  partOf(states.snapshot, everyForm({ state: 'snapshot', way: 'follower' })),
+  partOf(
+    states.restart,
+    ordinaryForms({ state: 'restart' }),
+    everyForm({ state: 'restart', caller: 'root' }),
+  ),
+  ...(['NOSPACE', 'CORRUPT', 'noQuorum'] as const).map((state) =>
+    partOf(states[state], everyForm({ state })),
+  ),
+  ...namesIn(states).map(pairsIn),
+  loginPart('certificate', 'follower'),
+  loginPart('jwt', 'gateway', 'proxy'),
+  loginPart('bearer', 'gateway', 'proxy'),
+  partOf('with two options', { setting: {}, kinds: ['pair'] }),
+);

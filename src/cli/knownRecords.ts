@@ -1,0 +1,47 @@
+/** The stored records beside known.yaml: one for each store and profile that shares the file. */
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname, join, parse } from 'node:path';
+
+import type { StoredRecord } from '../../chaos/record/facts';
+import { parseRecord, recordText } from '../../chaos/record/recordFile';
+import { rewriteText } from '../../reports/writeAtomically';
+import { sum } from '../basics/lists';
+import { MIB } from '../basics/sizes';
+import { counted } from '../basics/words';
+import { orUsageError, UsageError } from '../runtime/command/usageError';
+import { readText } from '../runtime/textFile';
+import { printWarning } from './output';
+
+const RECORD_BYTES_MAX = 64 * MIB;
+
+/** Returns `known.records/etcd.jsonl` for `known.yaml` and the store `etcd`. */
+export function recordFileOf(knownFile: string, store: string, profile: string): string {
+  const { dir, name } = parse(knownFile);
+  const words = store.replaceAll(/[^\p{L}\p{N}]+/gu, '-').slice(0, 60);
+  return join(dir, `${name}.records`, `${words}${profile === 'etcd' ? '' : `.${profile}`}.jsonl`);
+}
+
+/** @throws UsageError if the file is damaged, since a job must not pass without its record. */
+export function readRecord(file: string): StoredRecord | undefined {
+  if (!existsSync(file)) {
+    if (existsSync(dirname(file)))
+      printWarning(`${file} is missing, so only the table is checked; --update-known stores it`);
+    return undefined;
+  }
+  try {
+    return parseRecord(readText(file, RECORD_BYTES_MAX));
+  } catch (error) {
+    throw new UsageError(
+      `${file}: ${(error as Error).message}; restore it, or replace it with --update-known`,
+    );
+  }
+}
+
+export function storeRecord(file: string, record: StoredRecord): void {
+  orUsageError(file, () => {
+    mkdirSync(dirname(file), { recursive: true });
+    rewriteText(file, recordText(record));
+  });
+  const count = sum([...record.values()].map(({ facts }) => facts.size));
+  printWarning(`${file}: stored ${counted(count, 'fact')}; commit it too`);
+}
