@@ -9,7 +9,7 @@ import { Random } from '../stage/random';
 import { MachineBusy } from '../waits/clock';
 import { callers, ways } from './calls/settings';
 import { compareRecords } from './compareRecords';
-import { Recording, type Fact, type Part, type Seen } from './facts';
+import type { Fact, Part, Recording, Seen } from './facts';
 import { Recorder } from './recorder';
 import { mergedRuns, parseRecord, recordText } from './recordFile';
 import { resultsOfRecords } from './results';

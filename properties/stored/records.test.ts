@@ -1,0 +1,20 @@
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+
+import { allCalls, factOf } from '../../chaos/record/calls/call';
+import { keyOf } from '../../chaos/record/facts';
+import { parseRecord, recordText } from '../../chaos/record/recordFile';
+import { storedBy } from './testing/versions';
+
+const text = gunzipSync(readFileSync(storedBy('87882448', 'record.jsonl.gz'))).toString();
+
+it('the record of 87882448 opens whole', () => {
+  expect(recordText(parseRecord(text))).toBe(text);
+});
+
+it('each call in the record of 87882448 is still sent under its name', () => {
+  const sent = new Set(allCalls().map((call) => keyOf(factOf(call, {}, {}))));
+  const stored = [...parseRecord(text).get('calls')!.facts.keys()];
+  expect(stored.length).toBeGreaterThan(700);
+  expect(stored.filter((key) => !key.startsWith('/') && !sent.has(key))).toEqual([]);
+});
