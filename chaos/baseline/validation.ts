@@ -19,8 +19,6 @@ import { settleAll } from '../waits/wait';
 export interface ValidationOptions extends BuildOptions {
   readonly target: TargetChoice;
   readonly failsOnChange: boolean;
-  /** Default: all. */
-  readonly parts?: readonly Part[];
   readonly onProgress: (text: string) => void;
 }
 
@@ -52,7 +50,8 @@ export async function validateWithBaseline(
   other: TargetChoice,
   options: ValidationOptions,
 ): Promise<Validation> {
-  const { profile, signal, directory, parts = partsOf(options.target, profile, other) } = options;
+  const { profile, signal, directory } = options;
+  const parts = partsOf(options.target, profile, other);
   const placeOf = (name: string): BuildOptions => ({
     profile,
     signal,
@@ -81,7 +80,8 @@ export async function validateWithRecord(
   baseline: StoredRecord,
   options: ValidationOptions,
 ): Promise<Validation> {
-  const { profile, signal, parts = partsOf(options.target, profile) } = options;
+  const { profile, signal } = options;
+  const parts = partsOf(options.target, profile);
   await using build = validatedBuild(options.target, signal);
   const target = new Recorder(build, options);
   options.onProgress('making the table');
@@ -99,7 +99,8 @@ export async function validateWithRecord(
 
 /** Runs each part twice, to mark the facts that vary. */
 export async function validateAndRecord(options: ValidationOptions): Promise<Validation> {
-  const { profile, signal, onProgress, parts = partsOf(options.target, profile) } = options;
+  const { profile, signal, onProgress } = options;
+  const parts = partsOf(options.target, profile);
   await using build = validatedBuild(options.target, signal);
   const target = new Recorder(build, options);
   onProgress('making the table');

@@ -147,7 +147,7 @@ function changeOf(group: readonly Decided[], all: readonly Decided[]): Change {
       (incident && withSteps(incident.lines).lines) ??
       (fact.kind === 'crash' ? [] : [...facts.slice(0, LINES_MAX), ...rest]),
   };
-  if (direction === 'neutral' || differences.every((one) => isOnlyReadAnew(one, all)))
+  if (direction === 'neutral' || differences.every((one) => isExplainedByReads(one, all)))
     return change;
   if (direction !== 'better') return { ...change, trial: trialOf(named, 'target', compared!) };
   const [own, other] = [compared!.other, compared!.own].map(({ runs, failures }) => ({
@@ -161,7 +161,7 @@ function changeOf(group: readonly Decided[], all: readonly Decided[]): Change {
 }
 
 /** Data that looks different after an upgrade is not lost, if the same data always does. */
-function isOnlyReadAnew({ fact, field }: Decided, all: readonly Decided[]): boolean {
+function isExplainedByReads({ fact, field }: Decided, all: readonly Decided[]): boolean {
   const isOfReader = (one: Decided): boolean =>
     readersOf(field).includes(one.fact.subject) &&
     one.fact.conditions?.length === 0 &&

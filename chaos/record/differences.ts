@@ -94,7 +94,7 @@ function inRow(before: Seen, { seen: now, subject }: Fact): readonly Found[] {
   const calls = fields.filter((field) => !['result', 'how', 'outcome'].includes(field));
   const ofRow = { field: 'result', cause: `row ${subject}` };
   if (is < was) return [{ ...ofRow, direction: 'better' }];
-  // The responses must differ too, because another version of this program may word a note anew.
+  // The responses must differ too, because another version of this program may reword a note.
   if (was === ranks.wrong && fields.includes('how') && calls.length > 0)
     return [{ ...ofRow, field: 'how', direction: 'worse' }];
   if (is > was || is === ranks.wrong)
