@@ -263,6 +263,12 @@ it.each<[Seen, Seen, string]>([
   expect((await compare(always(row(was)), always(row(is)))).lines).toEqual([line]);
 });
 
+it('a wrong row that the baseline cannot test does not pass', async () => {
+  const put = call('Put', served);
+  const { findings } = await compare(always(put), always(put, row({ result: 'wrong' })));
+  expect(findings).toMatchObject([{ signature: 'put and get', outcome: 'untried' }]);
+});
+
 describe('a difference must recur', () => {
   it('so equal builds with a value that a race sets have no change', async () => {
     const random = new Random('races');

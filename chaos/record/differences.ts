@@ -6,7 +6,7 @@ import {
   VARIES,
   type Fact,
   type Incident,
-  type Recording,
+  Recording,
   type Seen,
   type StoredPart,
 } from './facts';
@@ -43,7 +43,9 @@ export function fieldsThatDiffer(before: Seen, now: Seen): readonly string[] {
 
 export function differencesOf(old: StoredPart, now: Recording): readonly Difference[] {
   const ofFacts = [...now.facts].flatMap(([key, fact]) => {
-    const before = old.facts.get(key)?.seen;
+    // A failed row that the baseline has not tested counts as old only if its reruns fail too.
+    const needsControl = old instanceof Recording && rankOf(fact.seen) === ranks.wrong;
+    const before = old.facts.get(key)?.seen ?? (needsControl ? { result: 'notTested' } : undefined);
     if (before === undefined) return [];
     const incident = now.incidents.find(
       (one) =>
@@ -88,9 +90,11 @@ function inIncidents(
 }
 
 function inRow(before: Seen, { seen: now, subject }: Fact): readonly Found[] {
-  const [was, is] = [rankOf(before), rankOf(now)!];
+  const is = rankOf(now)!;
+  const isUntested = before['result'] === 'notTested';
+  const was = isUntested ? is : rankOf(before);
   if (was === undefined) return [];
-  const fields = fieldsThatDiffer(before, now);
+  const fields = isUntested ? [] : fieldsThatDiffer(before, now);
   const calls = fields.filter((field) => !['result', 'how', 'outcome'].includes(field));
   const ofRow = { field: 'result', cause: `row ${subject}` };
   if (is < was) return [{ ...ofRow, direction: 'better' }];
