@@ -8,7 +8,9 @@ import { text } from 'node:stream/consumers';
 
 import { hasProc } from './targets/systemFiles';
 
-jest.setTimeout(600_000);
+/** The time limit of `npm run test:chaos`, which a busy machine needs to write 384 MiB. */
+const TIMEOUT_MS = 600_000;
+jest.setTimeout(1.5 * TIMEOUT_MS);
 
 const ROOT = join(__dirname, '..');
 const OUT_DIR = mkdtempSync(join(tmpdir(), 'crucible-core-'));
@@ -16,7 +18,8 @@ afterAll(() => rmSync(OUT_DIR, { recursive: true, force: true }));
 
 async function runJest(argv: readonly string[], variables: Record<string, string>) {
   const env = { ...process.env, CHAOS_TARGET: '', CRUCIBLE_OUT: OUT_DIR, FORCE_COLOR: '0' };
-  const child = spawn(process.execPath, [require.resolve('jest/bin/jest'), ...argv, '-i'], {
+  const flags = ['-i', `--testTimeout=${TIMEOUT_MS}`];
+  const child = spawn(process.execPath, [require.resolve('jest/bin/jest'), ...argv, ...flags], {
     cwd: ROOT,
     env: { ...env, ...variables },
     stdio: ['ignore', 'ignore', 'pipe'],
