@@ -185,13 +185,9 @@ export interface Finding extends FindingDetails {
   readonly effect?: string;
 }
 
-/** Whether a defect loses data or stops a member, by a crash or a hang. */
-export function isSevere({
-  kind,
-  category,
-  crash,
-}: Pick<Finding, 'kind' | 'category' | 'crash'>): boolean {
-  return category === 'data' || kind === 'hang' || (crash !== undefined && !crash.hasSurvived);
+/** A deviation from etcd's API fails a night only if it is a regression. */
+export function isApiDeviation({ category }: Pick<Finding, 'category'>): boolean {
+  return category === 'api';
 }
 
 /** Builds a finding from its kind and details. A check can be passed as the kind. */

@@ -58,7 +58,7 @@ describe('an accepted failure of a stored run', () => {
   it.each([
     ['both', 'a comparison', true, lost],
     ['regression', 'a comparison', false, lost],
-    ['both', 'a night', true, stale],
+    ['both', 'a night', false, stale],
     ['both', 'a night', false, lost],
   ] as const)('with the outcome %s in %s stays excused: %s', (outcome, job, isExcused, result) => {
     const { signature, title } = result.finding!;

@@ -5,7 +5,7 @@
  * one check, whatever makes it fail. Both also cover the failures that follow from theirs, except
  * crashes, which need their own entry. Known failures are still shown, with their reason.
  */
-import { isSevere, type Finding } from '../models/check';
+import type { Finding } from '../models/check';
 import { describeTrial } from './changeText';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
@@ -152,13 +152,8 @@ export function defectNamesIn(
 /** Returns the mark that a comparison gave a result, which an entry may have overwritten since. */
 function markOfTrial({ known, trial }: PropertyResult, report: MarkableReport): string | undefined {
   if (!known || !trial || trial.outcome === 'regression') return undefined;
-  // A severe defect fails a night even if the accepted build has it too.
-  const cause = report.properties.find(
-    (one) => one.finding?.signature === trial.signature,
-  )?.finding;
-  return report.baseline?.sinceAccepted && cause && isSevere(cause)
-    ? undefined
-    : describeTrial(trial);
+  // A night accepts nothing by itself, even if the accepted build has the defect too.
+  return report.baseline?.sinceAccepted ? undefined : describeTrial(trial);
 }
 
 /**

@@ -23,7 +23,7 @@ import { withoutUsers } from '../targets/makeTarget';
 import { blameBaseline, otherSide, type OpenedBuild, type Pair, type Side } from './openBuild';
 import { rerunner, type Rerun } from './reruns';
 import { compareRecordsOf, type RecordOutcome } from './recordComparison';
-import { comparedWithItself, notComparedResult, withComparison } from './results';
+import { notComparedResult, withComparison } from './results';
 import { needsTrial, Trials } from './trials';
 
 export interface Baseline {
@@ -56,13 +56,19 @@ export interface Comparison extends AsyncDisposable {
 /** @throws UsageError if the baseline does not start. */
 export async function openComparison(options: ComparisonOptions): Promise<Comparison> {
   const { session, baseline } = options;
-  const { profile, signal, directory, earlier } = session.settings;
+  const { profile, signal, directory } = session.settings;
   const scratch = join(directory, 'trials');
   const nothingToEnd = { [Symbol.asyncDispose]: () => Promise.resolve() };
-  if (baseline.sinceAccepted?.length === 0) {
-    const settings = { ...session.settings, earlier: { ...earlier!, isUnchanged: true } };
-    return { ...nothingToEnd, begin: () => ({ ...session, settings }), decide: comparedWithItself };
-  }
+  // A nightly job that has known only one build has nothing to compare, and only says so.
+  if (baseline.sinceAccepted?.length === 0)
+    return {
+      ...nothingToEnd,
+      begin: () => session,
+      decide: (report) => ({
+        ...report,
+        baseline: { target: report.target, sinceAccepted: [], findings: [], responses: [] },
+      }),
+    };
   const builds = { target: session.build, baseline: baseline.build };
   const open = (side: Side) =>
     builds[side].open({ profile, signal, directory: join(scratch, side) });

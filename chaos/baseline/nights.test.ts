@@ -15,6 +15,7 @@ import { withComparison } from './results';
 const lost = findingOf(findingKinds.lost, { observed: 'gone' });
 const hang = findingOf(findingKinds.hang, { observed: 'silent' });
 const missed = findingOf(findingKinds.missed, { observed: 'none', neededFaults: ['pause'] });
+const deviation = findingOf(findingKinds.versions, { observed: '2' });
 const FLAGS = ['flags: none → --a'];
 
 /** Returns the reports of two nights that have the same findings, and of a third with none. */
@@ -54,7 +55,9 @@ it.each([
   ['a regression', FLAGS, missed, 'regression', ['fail', 'fail', 'fail']],
   ['an old loss', FLAGS, lost, 'both', ['fail', 'ok', 'ok']],
   ['an old hang', FLAGS, hang, 'both', ['fail', 'ok', 'ok']],
-  ['another old defect', FLAGS, missed, 'both', ['ok', 'ok', 'ok']],
+  ['an old missed event', FLAGS, missed, 'both', ['fail', 'ok', 'ok']],
+  ['an old deviation of the API', FLAGS, deviation, 'both', ['ok', 'ok', 'ok']],
+  ['a new deviation of the API', FLAGS, deviation, 'regression', ['fail', 'fail', 'fail']],
   ['an old loss and an ordinary baseline', undefined, lost, 'both', ['ok', 'ok', 'ok']],
 ] as const)('nights with %s have the right verdicts', (_, since, finding, outcome, expected) => {
   expect(threeNights(since, [finding, outcome]).map(({ newVerdict }) => newVerdict)).toEqual(

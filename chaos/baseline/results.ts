@@ -1,6 +1,5 @@
 /** Turns a comparison with a baseline into the checks that decide the exit code. */
 import { defineCheck, type Finding } from '../../models';
-import { isSevere } from '../../models/check';
 import {
   inconclusive,
   needing,
@@ -14,7 +13,6 @@ import { describeTrial } from '../../reports/changeText';
 import type { BaselineComparison } from '../../reports/runReport';
 import { groupBy } from '../../src/basics/lists';
 import { counted } from '../../src/basics/words';
-import { noRuns } from '../plans/triage/rates';
 import type { RecordResults } from '../record/results';
 import { needsTrial } from './trials';
 
@@ -65,21 +63,6 @@ export function withComparison(report: RunReport, compared: Compared): RunReport
   };
 }
 
-/** If the target is the accepted build, all of its defects are old, and none needs a run. */
-export function comparedWithItself(report: RunReport): RunReport {
-  const findings = distinct(
-    report.properties.filter(needsTrial).map(({ finding }) => {
-      const { signature, title } = finding!;
-      return { signature, title, outcome: 'both', target: noRuns, baseline: noRuns };
-    }),
-  );
-  return {
-    ...report,
-    properties: withTrials(report.properties, findings, true),
-    baseline: { target: report.target, sinceAccepted: [], findings, responses: [] },
-  };
-}
-
 function distinct(trials: readonly Trial[]): readonly Trial[] {
   const sorted = trials.toSorted(
     (a, b) => outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome),
@@ -87,7 +70,7 @@ function distinct(trials: readonly Trial[]): readonly Trial[] {
   return [...groupBy(sorted, ({ signature }) => signature).values()].map(([first]) => first!);
 }
 
-/** Gives each failure its trial. A regression still fails the run, and at night a severe defect. */
+/** Gives each failure its trial. That excuses all but a regression, and at night nothing. */
 function withTrials(
   results: readonly PropertyResult[],
   trials: readonly Trial[],
@@ -108,7 +91,7 @@ function withTrials(
     const cause = causeOf(result, []);
     const trial = trials.find(({ signature }) => signature === cause?.signature);
     if (trial === undefined) return result;
-    const fails = trial.outcome === 'regression' || (isNightly && isSevere(cause!));
+    const fails = trial.outcome === 'regression' || isNightly;
     return { ...result, trial, ...(!fails && { known: describeTrial(trial) }) };
   });
 }

@@ -94,8 +94,8 @@ export class Workers implements AsyncDisposable {
   /** Runs a registered situation. If its worker exits, there is no verdict. */
   readonly runSituation: typeof runSituation = async ({ name }, attempt, options) => {
     const { seed, profile = 'etcd', memberCount, directory } = options;
-    const { plans = [], accepted, otherBuild, isUnchanged } = options.earlier ?? {};
-    const earlier = { plans, accepted, otherBuild, isUnchanged };
+    const { plans = [], accepted, otherBuild } = options.earlier ?? {};
+    const earlier = { plans, accepted, otherBuild };
     const task = { name, attempt, seed, profile, memberCount, directory, earlier };
     const run = await this.run('situation', task, options);
     if (typeof run !== 'string') return run;

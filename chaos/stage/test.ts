@@ -67,8 +67,6 @@ export interface EarlierDefects {
   readonly isBlind?: boolean | undefined;
   /** The build that is asked about each failure. Default none. */
   readonly otherBuild?: ComparedBuild | undefined;
-  /** Whether this is the accepted build, in which only a severe defect fails. Default false. */
-  readonly isUnchanged?: boolean | undefined;
   readonly onReplays?: (replays: readonly Replay[]) => void;
 }
 
@@ -78,7 +76,7 @@ export interface ComparedBuild {
   readonly fixedFlags: readonly string[];
   readonly side: 'target' | 'baseline';
   readonly choice: TargetChoice;
-  /** Whether it is the accepted build of a nightly job, which excuses no severe defect. */
+  /** Whether it is the accepted build of a nightly job, which excuses no defect. */
   readonly isAccepted: boolean;
   /** The names of the defects that we list for its release. */
   readonly listed: readonly string[];

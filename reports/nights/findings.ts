@@ -1,5 +1,5 @@
 /** Groups the results of the latest night into findings, and says how long each has been there. */
-import { rankOf } from '../../models/check';
+import { isApiDeviation, rankOf } from '../../models/check';
 import { groupBy } from '../../src/basics/lists';
 import { plainTitle, splitCheckName } from '../checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
@@ -110,6 +110,13 @@ export function nightlyFindings(
 
 export function isRegression({ tracks }: NightlyFinding): boolean {
   return tracks.some(({ property }) => property.trial?.outcome === 'regression');
+}
+
+/** In a job with an accepted build, a deviation of the API fails only if it is a regression. */
+export function failsNight(finding: NightlyFinding): boolean {
+  const isMild = ({ run, property }: CheckTrack): boolean =>
+    Boolean(run.baseline?.sinceAccepted && property.finding && isApiDeviation(property.finding));
+  return isRegression(finding) || ![...finding.tracks, ...finding.symptoms].every(isMild);
 }
 
 /** How long and how often a defect was seen in the recorded nightly runs. */

@@ -2,7 +2,7 @@
 import { counted, listed } from '../../src/basics/words';
 import { splitCheckName } from '../checkNames';
 import { missingReasonsIn } from './missing';
-import { nightlyFindings } from './findings';
+import { failsNight, nightlyFindings } from './findings';
 import {
   countOf,
   isConclusive,
@@ -64,7 +64,7 @@ function newlyInconclusiveTests({ tracks }: TargetNights, last: number): readonl
 /** The one verdict on the latest night, for the exit code, the page and the message. */
 export function nightVerdict(nightly: Nights, isOnlyNew: boolean): NightHeadline['tone'] {
   const last = nightly.nights.length - 1;
-  const has = (state: NightState): boolean => nightlyFindings(nightly, state).length > 0;
+  const has = (state: NightState): boolean => nightlyFindings(nightly, state).some(failsNight);
   if (has('new') || (has('broken') && !isOnlyNew)) return 'fail';
   // Stored plans fail again even in a night whose tests could not do their work.
   const hasWorked = nightly.targets.some((target) => wasConclusive(target, last));

@@ -28,13 +28,15 @@ const green: Readonly<Record<string, Story>> = {
   'an earlier night has reported it': storyOf('nothing', 'lost writes', {
     template: 'unchanged nights',
   }),
-  'the build is unchanged': storyOf('nothing', 'missed events', { template: 'unchanged nights' }),
+  'a night only names a deviation of the API': storyOf('nothing', 'wrong deletes', {
+    template: 'night',
+  }),
   'it is a rare race that is listed': storyOf('listed race', 'nothing', { change: 'once' }),
   'it is rare, and like a failure of both builds': storyOf('other missed events', 'missed events', {
     change: 'once',
     minutes: 20,
   }),
-  'a search found it in both builds': storyOf('nothing', 'wrong deletes', { template: 'night' }),
+  'a search found it in both builds': storyOf('nothing', 'wrong deletes'),
   'its plan fails on both builds': storyOf('nothing', 'saved situation'),
   'its row fails on both builds': storyOf('nothing', 'row of events'),
   'its test fails on both builds': storyOf('nothing', 'coded situation'),

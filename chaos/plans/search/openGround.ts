@@ -25,10 +25,10 @@ export interface OpenedGround {
 /** Returns the defects that a search on this stage knows from the start. */
 export function earlierOn(
   { target: { description } }: Stage,
-  { plans, accepted, isUnchanged }: EarlierDefects = { plans: [] },
+  { plans, accepted }: EarlierDefects = { plans: [] },
 ): TriageOptions['earlier'] {
   const own = plans.filter(({ target = description.target }) => target === description.target);
-  return { plans: own, accepted, isUnchanged };
+  return { plans: own, accepted };
 }
 
 /** Returns the other build of a comparison, which runs plans as this ground does. */

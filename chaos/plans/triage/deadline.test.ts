@@ -33,63 +33,23 @@ describe('a panic that has the trigger of an accepted loss', () => {
     expect(plans.length > 1).toBe(expected);
   });
 
-  it.each([
-    [false, 'unknown'],
-    [true, 'fail'],
-  ])('at the deadline, if the build is unchanged (%s), gives %s', async (isUnchanged, verdict) => {
-    const earlier = { plans: await plansOfLoss(), isUnchanged };
-    const setting = { earlier, replaysStored: false, runsMax: 1 };
-    expect((await job(store, [...restart, read], setting)).verdict).toBe(verdict);
+  it('is pending at the deadline', async () => {
+    const setting = { earlier: { plans: await plansOfLoss() }, replaysStored: false, runsMax: 1 };
+    expect((await job(store, [...restart, read], setting)).verdict).toBe('unknown');
   });
 });
 
-it.each([
-  ['a wrong response of a new build', 'unknown', wrong, false],
-  ['a wrong response of the accepted build', 'ok', wrong, true],
-  ['a loss in the accepted build', 'unknown', lost, true],
-])(
-  'if the deadline leaves open %s, the verdict is %s',
-  async (_, expected, failure, isUnchanged) => {
-    const store = storeWith([hasLimit, { ...failure, needsRepeat: true }]);
-    expect((await job(store, [read], { runsMax: 1, isUnchanged })).verdict).toBe(expected);
-  },
-);
-
-it.each([
-  ['unknown', false],
-  ['ok', true],
-])(
-  'a loss that is not compared with an accepted one gives %s (unchanged build: %s)',
-  async (verdict, isUnchanged) => {
-    const store = storeWith([afterFault, lost]);
-    const accepted = await accept(store, [...restart, read]);
-    const setting = { accepted, isUnchanged, replaysStored: false, runsMax: 1 };
-    expect((await job(store, [put, compact, ...restart, read], setting)).verdict).toBe(verdict);
-  },
-);
-
-it('a pending loss does not pass a night for a milder defect with its symptom', async () => {
-  const accepted = await accept(storeWith([afterFault, wrong]), [...restart, read]);
-  const store = storeWith([afterFault, { ...wrong, kind: lost.kind, needsRepeat: true }]);
-  const setting = { accepted, isUnchanged: true, replaysStored: false, runsMax: 1 };
-  expect((await job(store, [put, compact, ...restart, read], setting)).verdict).toBe('unknown');
+it('a failure that the deadline leaves unconfirmed prevents a pass', async () => {
+  const store = storeWith([hasLimit, { ...wrong, needsRepeat: true }]);
+  expect((await job(store, [read], { runsMax: 1 })).verdict).toBe('unknown');
 });
 
-it.each([
-  ['rename:member/snap/db', 'ok'],
-  ['append:member/snap/db', 'unknown'],
-])(
-  'a pending loss after a power failure that undid %s gives a night %s',
-  async (label, verdict) => {
-    const store = storeWith([hasLimit, { ...lost, needsRepeat: true }]);
-    const run: Runner['run'] = async (...all) => ({
-      ...(await store.run(...all)),
-      lost: new Set([label]),
-    });
-    const earlier = { plans: [], accepted: ['etcd:loss-after-snapshot'], isUnchanged: true };
-    expect((await job({ run }, [read], { earlier, runsMax: 1 })).verdict).toBe(verdict);
-  },
-);
+it('a loss that is not compared with an accepted one prevents a pass', async () => {
+  const store = storeWith([afterFault, lost]);
+  const accepted = await accept(store, [...restart, read]);
+  const setting = { accepted, replaysStored: false, runsMax: 1 };
+  expect((await job(store, [put, compact, ...restart, read], setting)).verdict).toBe('unknown');
+});
 
 it('an examination that takes all room does not stop the cases that a pass needs', async () => {
   const stop = new AbortController();

@@ -2,7 +2,7 @@
  * Asks the other build of a comparison about a failure, before any time goes to shrinking it. Both
  * builds get the same plan and the same question, so that neither is favoured.
  */
-import { isSevere, type BuildRuns } from '../../../models/check';
+import { isApiDeviation, type BuildRuns } from '../../../models/check';
 import { beside } from '../../waits/quiet';
 import { compareBuilds, hasRecurred, type Precedent, type Role } from '../../run/compare';
 import type { Failure } from '../run/failure';
@@ -25,7 +25,7 @@ const RUNS_MAX = 60;
 
 /** Whether a failure needs a shrunk plan and a trigger even if both builds have it. */
 export function needsPlan({ isAccepted }: OtherBuild, failure: Failure): boolean {
-  return isAccepted && isSevere({ ...failure, ...failure.kind });
+  return isAccepted && !isApiDeviation(failure.kind);
 }
 
 /** The same symptom at another step may be an old defect, which must not excuse a new one. */

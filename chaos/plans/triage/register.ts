@@ -2,7 +2,6 @@
 import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../../models';
-import { isSevere } from '../../../models/check';
 import { listedNamesOf } from '../../../reports/diagnosis/listedDefects';
 import type { Precedent } from '../../run/compare';
 import type { EarlierDefects } from '../../stage/test';
@@ -15,12 +14,12 @@ import { signsOf, type Counterexample, type Defect } from './defects';
 import type { Result } from './investigation';
 import { noRuns } from './rates';
 import { isSought } from './replay';
-import { hasTriggerOf, isAlike, isIdentical, mayBeFormOf } from './sameness';
+import { hasTriggerOf, isIdentical, mayBeFormOf } from './sameness';
 import type { StoredDefect } from './stored';
 
 export interface RegisterOptions {
   /** The defects that the run knows from the start. Default none. */
-  readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted' | 'isUnchanged'> | undefined;
+  readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted'> | undefined;
   /** Names a defect as its search does. */
   readonly findingOf: (defect: Defect) => Finding;
   readonly onDefect?: (defect: Defect) => void;
@@ -143,8 +142,7 @@ export class Register {
     const reason =
       `a failure ${why}: ${failure.actual}; expected: ${failure.expected}. ` +
       `Its plan is ${savedPlan(found, source)}`;
-    if (!this.options.earlier?.isUnchanged || this.mayFailNight(found))
-      this.pending.push({ ...found, reason });
+    this.pending.push({ ...found, reason });
     return reason;
   }
 
@@ -173,18 +171,6 @@ export class Register {
       marks: marksOf(failure),
       ...(builds && { builds }),
     });
-  }
-
-  /** The accepted build has only old defects. They fail a night if they are severe and unseen. */
-  private mayFailNight(found: Counterexample): boolean {
-    const { failure } = found;
-    const names = this.listedNamesOf({ ...found, replays: noRuns, isMinimal: false });
-    if (names.some((name) => this.options.earlier?.accepted?.includes(name))) return false;
-    const isSeen = this.stored.some(
-      ({ shows }) =>
-        (failure.crash ? isSought : isAlike)(shows, failure) && mayBeFormOf(shows, failure),
-    );
-    return !isSeen && isSevere({ ...failure, ...failure.kind });
   }
 
   /** Counts a failure that repeats a stored defect. It stands for that until its plan fails. */

@@ -55,12 +55,11 @@ interface Setting extends Partial<SearchOptions> {
   /** The run is stopped after this many runs of plans. */
   readonly runsMax?: number;
   readonly isGiven?: boolean;
-  readonly isUnchanged?: boolean;
 }
 
 /** Runs one case, and accepts the findings of an earlier run as known.yaml would. */
 export async function job(store: Runner, steps: readonly Step[], setting: Setting = {}) {
-  const { accepted = [], runsMax = Infinity, isGiven, isUnchanged, ...options } = setting;
+  const { accepted = [], runsMax = Infinity, isGiven, ...options } = setting;
   const stop = new AbortController();
   const plans: Plan[] = [];
   const run: Runner['run'] = async (plan, runOptions) => {
@@ -72,7 +71,7 @@ export async function job(store: Runner, steps: readonly Step[], setting: Settin
   const search = new Search({
     findingOf: findingOfDefect,
     ground: { run },
-    earlier: { plans: plansOfRun({ properties: accepted }), isUnchanged },
+    earlier: { plans: plansOfRun({ properties: accepted }) },
     replaysStored: !isGiven,
     choose: () => ({ plan }),
     cases: 1,

@@ -288,12 +288,10 @@ export class Triage {
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
     const unmeasured = this.unmeasuredFor(work, source);
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
-    // A pending panic may return every night, but a recorded one is known from the next night on.
     // The trials of an ordinary comparison go on after the search, and decide the failure then.
     const isOwnDefect =
       (this.options.otherBuild?.isAccepted === false && work.builds === undefined) ||
-      this.isNewInBuild(work.builds) ||
-      (this.options.earlier?.isUnchanged && failure.crash?.isPanic);
+      this.isNewInBuild(work.builds);
     if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
     else if (rivals.length + unmeasured.length > 0 && !isOwnDefect)

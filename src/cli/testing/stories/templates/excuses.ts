@@ -10,8 +10,9 @@ const isAccepted = ({ trial, known }: PropertyResult) => known && !trial;
 /** The first that fits a failure is its excuse. */
 const ofFailures: Readonly<Record<string, Excuse>> = {
   'it follows from an excused failure': ({ symptomOf, known }) => symptomOf && known,
-  'an earlier night has reported it': ({ trial, known }) => !known && trial?.outcome === 'both',
-  'the build is unchanged': (one) => isInBoth(one) && one.trial!.baseline.runs === 0,
+  'a night only names a deviation of the API': ({ known, finding }) =>
+    !known && finding?.category === 'api',
+  'an earlier night has reported it': ({ known }) => !known,
   'it is a rare race that is listed': (one) => isInBoth(one) && one.trial!.reason,
   'it is rare, and like a failure of both builds': (one) =>
     isInBoth(one) && one.trial!.baseline.failures === 0,
