@@ -73,16 +73,20 @@ function trialItem(trial: Trial, report: Changes): ChangeItem {
   const { findings, responses } = report.baseline!;
   const { signature, title, outcome, target, lines } = trial;
   const change = responses.find((one) => CHANGED + one.signature === signature);
-  const rowCount = findings.filter(({ partOf }) => partOf === signature).length;
+  const effects = findings.filter(({ partOf }) => partOf === signature);
   // The runs of a change in the record say nothing more, unless it shows only in some.
   const isSteady =
     (change ?? lines) && outcome !== 'untried' && [0, target.runs].includes(target.failures);
   const notes = [
     !isSteady && describeCounts(trial),
-    rowCount > 0 && `also in ${counted(rowCount, 'row')} of the table`,
+    effects.length > 0 && `explains ${counted(effects.length, 'other failure')}`,
   ].filter(Boolean);
+  const all = [
+    ...((change ? responseItem(change, report).lines : lines) ?? []),
+    ...new Set(effects.map((effect) => `also: ${effect.title}`)),
+  ];
   return {
-    ...(change ? responseItem(change, report) : lines && { lines }),
+    ...(all.length > 0 && { lines: all }),
     text: notes.length === 0 ? title : `${title} (${notes.join('; ')})`,
   };
 }
@@ -107,17 +111,21 @@ function describeLines(lines: readonly number[]): string {
   return starts.map((start, i) => (start === ends[i] ? start : `${start}-${ends[i]}`)).join(', ');
 }
 
-function describeReach({ profile, lineCount, files }: Reach): readonly string[] {
+function describeReach({ profile, lineCount, lostCount = 0, files }: Reach): readonly string[] {
   if (profile === undefined)
     return [
       'No coverage was read. That needs Linux processes, built with -cover and not stripped.',
     ];
   const all = counted(lineCount, 'changed line');
   const reachedCount = lineCount - sum(files.map(({ lines = [] }) => lines.length));
+  const isInDoubt = lostCount > 0 && reachedCount < lineCount;
+  const label = isInDoubt ? 'Not measured' : 'Not reached';
+  const lost = `${counted(lostCount, 'crashed or stopped member')} lost the last counters`;
   return [
     `The tests reached ${reachedCount} of ${all} with code (${profile}).`,
+    ...(isInDoubt ? [`The others were not seen to run, but ${lost}.`] : []),
     ...files.map(({ file, lines }) =>
-      lines ? `Not reached: ${file}:${describeLines(lines)}` : `No counters in this build: ${file}`,
+      lines ? `${label}: ${file}:${describeLines(lines)}` : `No counters in this build: ${file}`,
     ),
   ];
 }

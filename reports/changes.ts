@@ -35,7 +35,7 @@ export interface Trial {
   readonly baseline: Tally;
   /** What kept the finding from being tried. */
   readonly reason?: string;
-  /** For a row: the signature of the regression that explains it. */
+  /** The signature of the regression that explains it. */
   readonly partOf?: string;
   /** In a table: the request and the log of a crash, or what a row has observed. */
   readonly lines?: readonly string[];
@@ -76,6 +76,8 @@ export interface Reach {
   readonly profile?: string;
   /** How many changed lines have counters. */
   readonly lineCount: number;
-  /** The lines that no test has reached. They are missing if the whole file has no counters. */
+  /** How many processes ended before their last counters were read. Older runs lack it. */
+  readonly lostCount?: number;
+  /** The lines that were not seen to run. They are missing if the whole file has no counters. */
   readonly files: readonly { readonly file: string; readonly lines?: readonly number[] }[];
 }

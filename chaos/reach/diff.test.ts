@@ -47,3 +47,38 @@ it('the report lists the lines that no block has reached, and the files without 
     'No counters in this build: client/put.go',
   ]);
 });
+
+const gitPatch = (blobs: string, hunk: string, [a, b] = ['a/', 'b/']) =>
+  `diff --git ${a}b/x.go ${b}b/x.go\nindex ${blobs}\n--- ${a}b/x.go\n+++ ${b}b/x.go\n${hunk}\n`;
+const CHANGE = '@@ -4 +4 @@\n-a\n+b';
+const first = gitPatch('1111111..2222222', CHANGE);
+const comments = gitPatch('2222222..3333333', '@@ -1,0 +2,2 @@\n+// a\n+// b');
+const RENAME = ['diff --git a/b/x.go b/y.go', 'rename from b/x.go', 'rename to y.go'].join('\n');
+
+it.each([
+  ['mnemonic prefixes', gitPatch('', CHANGE, ['c/', 'w/']), 'b/x.go,4'],
+  ['no prefixes', gitPatch('', CHANGE, ['', '']), 'b/x.go,4'],
+  ['two folders', `--- /tmp/old/b/x.go\t2026\n+++ new/b/x.go\t2026\n${CHANGE}`, 'b/x.go,4'],
+  ['colours', first.replaceAll(/^.+/gm, '\u001b[1m$&\u001b[m'), 'b/x.go,4'],
+  ['a carriage return in a line', first.replace('-a', '-a\rc'), 'b/x.go,4'],
+  ['a series', `${first}-- \n2.39\n\nSubject: more\n---\n${comments}`, 'b/x.go,6'],
+  ['a later rename', first + RENAME, 'y.go,4'],
+  ['a later removal', first + comments.replace('+++ b/b/x.go', '+++ /dev/null'), ''],
+])('a diff with %s is read rightly', (_, text, expected) => {
+  expect([...parseDiff(text)].join()).toBe(expected);
+});
+
+it.each([
+  ['do not follow each other', comments + first],
+  ['combined diff', gitPatch('', '@@@ -1 -1 +1 @@@\n++a')],
+  ['cut off', gitPatch('', '@@ -1,9 +1,9 @@\n a')],
+  ['compares words', gitPatch('', '@@ -1 +1 @@\n[-a-]{+b+}')],
+])('a diff is refused with the cause "%s"', (cause, text) => {
+  expect(() => parseDiff(text)).toThrow(cause);
+});
+
+it('no line is called unreached if a member has lost its counters', () => {
+  const files = [{ file: 'a.go', lines: [1] }];
+  const [section] = changeSections({ reach: { profile: '', lineCount: 1, lostCount: 1, files } });
+  expect(section!.items.at(-1)!.text).toBe('Not measured: a.go:1');
+});

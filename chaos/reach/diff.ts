@@ -1,44 +1,41 @@
 /** Reads which lines of Go code a unified diff has changed, and finds them in a profile. */
 import { addTo, groupBy } from '../../src/basics/lists';
+import { patchesIn, type Patch } from './patches';
 
 /** The numbers of the changed lines in the new version, by the path of their file. */
 export type Diff = ReadonlyMap<string, readonly number[]>;
 
-const HUNK = /^@@ -\d+(?:,(\d+))? \+(\d+)(?:,(\d+))? @@/;
 const BLOCK = /^(.*):(\d+)\.\d+,(\d+)\.\d+ \d+$/;
 
-/** Git quotes an unusual name, and escapes its bytes. GNU diff adds a tab and a time. */
-function pathIn(header: string): string {
-  const name = header.slice('+++ '.length).replace(/\t.*/, '').trim();
-  const unescape = (octals: string): string =>
-    Buffer.from(octals.match(/\d+/g)!.map((digits) => Number.parseInt(digits, 8))).toString();
-  return name
-    .replace(/^"(.*)"$/, '$1')
-    .replaceAll(/(?:\\\d{3})+/g, unescape)
-    .replace(/^[b.]\//, '');
+/** Returns where a line of the old file is after a patch; undefined if that has removed it. */
+function moved(line: number, { removed, added }: Patch): number | undefined {
+  if (removed.includes(line)) return undefined;
+  const kept = line - removed.filter((number) => number < line).length;
+  return added.reduce((now, number) => (number <= now ? now + 1 : now), kept);
 }
 
-/** A deletion counts as a change of the line that follows it. @throws if the text is no diff. */
+/** The patches of a series are applied in turn. @throws if the text is no diff that can be read. */
 export function parseDiff(text: string): Diff {
-  if (text.trim() !== '' && !/^(?:\+\+\+|diff) /m.test(text))
-    throw new Error('this is not a unified diff; write one with git diff --no-color');
-  const diff = new Map<string, number[]>();
-  let [path, number, oldLeft, newLeft] = ['', 0, 0, 0];
-  for (const line of text.split(/\r?\n|\r/)) {
-    const hunk = HUNK.exec(line);
-    if (hunk !== null) {
-      [oldLeft, newLeft] = [Number(hunk[1] ?? 1), Number(hunk[3] ?? 1)];
-      number = Number(hunk[2]) + Number(newLeft === 0);
-    } else if (oldLeft <= 0 && newLeft <= 0) {
-      if (line.startsWith('+++ ')) path = pathIn(line);
-    } else if (!line.startsWith('\\')) {
-      const isCode = /(?<!_test)\.go$/.test(path) && /^[+-]\s*(?!\/\/)\S/.test(line);
-      if (isCode && diff.get(path)?.at(-1) !== number) addTo(diff, path, number);
-      if (!line.startsWith('+')) oldLeft -= 1;
-      if (!line.startsWith('-')) [number, newLeft] = [number + 1, newLeft - 1];
-    }
+  const files = new Map<
+    string,
+    { readonly lines: readonly number[]; readonly blob: Patch['newBlob'] }
+  >();
+  for (const patch of patchesIn(text)) {
+    const { oldPath, path, changed } = patch;
+    const earlier = files.get(oldPath);
+    if (earlier?.blob && patch.oldBlob && earlier.blob !== patch.oldBlob)
+      throw new Error(
+        `the patches of ${oldPath} do not follow each other; write one with git diff BASE`,
+      );
+    files.delete(oldPath);
+    if (!/(?<!_test)\.go$/.test(path)) continue;
+    const kept = earlier?.lines.flatMap((line) => moved(line, patch) ?? []) ?? [];
+    const lines = [...new Set([...kept, ...changed])].sort((a, b) => a - b);
+    files.set(path, { lines, blob: patch.newBlob ?? earlier?.blob });
   }
-  return diff;
+  return new Map(
+    [...files].flatMap(([path, { lines }]) => (lines.length > 0 ? [[path, lines]] : [])),
+  );
 }
 
 /** An import path has the major version of its module, which the repository's path may lack. */

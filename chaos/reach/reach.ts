@@ -7,6 +7,7 @@ import type { Reach } from '../../reports/changes';
 import { sum } from '../../src/basics/lists';
 import type { TargetChoice } from '../targets/makeTarget';
 import { changedBlocks, type Diff } from './diff';
+import { tallyLines } from './sampling';
 
 const PROFILE = 'coverage.out';
 
@@ -20,24 +21,25 @@ export async function runWithCoverage(
     const report = await run(
       target.kind === 'endpoints' ? target : { ...target, coverage: folder },
     );
-    const profile = mergedProfile(folder);
+    const text = readdirSync(folder)
+      .map((file) => readFileSync(join(folder, file), 'utf8'))
+      .join('');
+    const profile = mergedProfile(text);
     if (profile.size === 0) return { ...report, reach: { lineCount: 0, files: [] } };
     const lines = [...profile].map(([block, hasRun]) => `${block} ${Number(hasRun)}\n`);
     writeFileSync(join(directory, PROFILE), `mode: set\n${lines.join('')}`);
-    return { ...report, reach: { ...reachOf(diff, profile), profile: PROFILE } };
+    const lostCount = text.split(tallyLines.started).length - text.split(tallyLines.read).length;
+    return { ...report, reach: { ...reachOf(diff, profile), profile: PROFILE, lostCount } };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 /** Returns whether each block has run in any member. */
-function mergedProfile(folder: string): ReadonlyMap<string, boolean> {
+function mergedProfile(text: string): ReadonlyMap<string, boolean> {
   const profile = new Map<string, boolean>();
-  for (const file of readdirSync(folder))
-    for (const [, block = '', count] of readFileSync(join(folder, file), 'utf8').matchAll(
-      /(.+) (\d)\n/g,
-    ))
-      profile.set(block, count === '1' || profile.get(block) === true);
+  for (const [, block = '', count] of text.matchAll(/(.+) (\d)\n/g))
+    profile.set(block, count === '1' || profile.get(block) === true);
   return profile;
 }
 

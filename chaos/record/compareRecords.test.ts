@@ -220,7 +220,7 @@ describe('one change is one line', () => {
       { names: ['a', 'b', 'rows'] },
     );
     expect(lines).toEqual([
-      'Regressions: Put is now rejected (internal: out of sync) (also in 1 row of the table)',
+      'Regressions: Put is now rejected (internal: out of sync) (explains 1 other failure)',
     ]);
     expect(parts.filter((part) => part === 'b')).toHaveLength(2);
   });

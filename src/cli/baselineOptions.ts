@@ -19,7 +19,7 @@ export const diffFlag = {
   '--diff <file>': {
     help: 'list the lines of this diff that no test reached, in a Go store built with -cover',
     parse: (file: string) =>
-      orUsageError(`--diff ${file}`, () => parseDiff(readText(file, 64 * MIB))),
+      orUsageError(`--diff ${file}`, () => parseDiff(readText(file, 64 * MIB, 'replace'))),
   },
 } satisfies Flags;
 

@@ -93,13 +93,19 @@ function unzipped(bytes: Buffer, bytesMax: number): Buffer {
 }
 
 /** Reads a small text file, without its BOM. Error messages do not include the file name. */
-export function readText(path: string, bytesMax = constants.MAX_STRING_LENGTH): string {
+export function readText(
+  path: string,
+  bytesMax = constants.MAX_STRING_LENGTH,
+  invalidBytes: 'reject' | 'replace' = 'reject',
+): string {
   const bytes = readBytes(path, bytesMax);
   const content = isGzip(bytes) ? unzipped(bytes, bytesMax) : bytes;
   rejectBinary(content);
   const encoding = encodingOf(content);
   try {
-    return new TextDecoder(encoding, { fatal: encoding === 'utf-8' }).decode(content);
+    return new TextDecoder(encoding, {
+      fatal: encoding === 'utf-8' && invalidBytes === 'reject',
+    }).decode(content);
   } catch {
     throw invalidUtf8Error(content, 1);
   }
