@@ -90,6 +90,10 @@ export interface Script {
   readonly whyNone?: string;
   /** What happened when the run executed the script. Missing if it did not. */
   readonly run?: ScriptRun;
+  /** Its run on a store without the defect. Only a pass there makes it a reproduction. */
+  readonly control?: ScriptRun & { readonly store: 'baseline' | 'reference' };
+  readonly whyNoControl?: string;
+  readonly client?: 'curl' | 'etcdctl';
 }
 
 /** Shows why a check failed. */

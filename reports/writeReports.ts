@@ -13,6 +13,7 @@ import { writeHtml } from './writers/html';
 import { parseResultJson, writeJson, type StoredResult } from './writers/json';
 import { writeJunit } from './writers/junit';
 import { writeMarkdown } from './writers/markdown';
+import { shellWord } from '../src/basics/shell';
 
 /** The names of the report files. Each file is written atomically. */
 export const documentNames = ['result.json', 'junit.xml', 'summary.md', 'index.html'] as const;
@@ -66,7 +67,7 @@ async function readHistory(file: string): Promise<History> {
   return reader.end();
 }
 
-/** A result names its plans by their first paths, but the run may have been moved since. */
+/** A result names its files by their first paths, but the run may have been moved since. */
 function relocated(file: string, directory: string): string {
   const parts = file.split('/');
   return parts.map((_, i) => join(directory, ...parts.slice(i))).find(existsSync) ?? file;
@@ -89,9 +90,12 @@ export async function readRun(
   { skipsBadHistories = false }: ReadRunOptions = {},
 ): Promise<RunReport> {
   const text = readFileSync(join(directory, 'result.json'), 'utf8');
-  const stored = JSON.parse(text, (key, value: string) =>
-    key === 'planFile' ? relocated(value, resolve(directory)) : value,
-  ) as StoredResult;
+  const stored = JSON.parse(text, (key, value: string) => {
+    const moved = (file: string): string => relocated(file, resolve(directory));
+    if (key === 'replay')
+      return value.replace(/(?<= )[^\s']+\/[^\s']+/, (file) => shellWord(moved(file)));
+    return key === 'planFile' ? moved(value) : value;
+  }) as StoredResult;
   const historiesByFile = new Map<string, History>();
   const notes: string[] = [];
   for (const { name, file } of stored.histories ?? []) {

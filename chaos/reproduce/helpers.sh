@@ -9,14 +9,23 @@ show() { printf '%.300s\n' "$1" | tr -d '\000-\011\013-\037'; }
 
 # run DIRECTORY COMMAND...: the command may begin with variables.
 run() { (mkdir -p "$1" && cd "$1" && exec env "${@:2}") >>"$DIR/.setup" 2>&1; }
-# configure PATH TEXT NAME VALUE...: fills in each {NAME} of the text, but no ${NAME}.
-configure() {
-  local path=$1 text=${2//'${'/$'\1'}
-  while shift 2 && [ $# -gt 0 ]; do
+# fill TEXT NAME VALUE...: fills in each {NAME} of the text, but no ${NAME}.
+fill() {
+  local text=${1//'${'/$'\1'}
+  shift
+  while [ $# -gt 0 ]; do
     while [[ $text = *"{$1}"* ]]; do text=${text%%"{$1}"*}${2//'{'/$'\2'}${text#*"{$1}"}; done
+    shift 2
   done
   text=${text//$'\1'/'$'$'\2'}
-  mkdir -p "${path%/*}" && printf %s "$text" | tr '\2' '{' >"$path"
+  printf %s "$text" | tr '\2' '{'
+}
+configure() { mkdir -p "${1%/*}" && fill "${@:2}" >"$1"; }
+with_binary() {
+  local text=$(cat)
+  [[ $BINARY = "$tested" || $text != *"$tested"* ]] ||
+    text=${text%%"$tested"*}$(printf %q "$BINARY")${text#*"$tested"}
+  printf %s "$text"
 }
 is_listening() { (: <"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 retry() {
@@ -32,8 +41,19 @@ retry() {
 start() {
   (umask 077 && touch "$DIR/$1.sh" "$DIR/$1.log" && mkdir -p "$DIR/$1")
   [ $# -gt 1 ] && printf 'cd %q && exec env %s' "$2" "$(printf '%q ' "${@:3}")" >"$DIR/$1.sh"
+  [[ $CONTROL && " $MEMBERS " = *" $1 "* ]] && control_command "$1" >"$DIR/$1.sh"
   echo "start $1"
   in_group "$1.member" bash "$DIR/$1.sh" >>"$DIR/$1.log" 2>&1
+}
+# With CONTROL=etcd, or another command that takes etcd's flags, that store replaces the members.
+control_command() {
+  local member cluster='' client=$1_client peer url=http://127.0.0.1
+  for member in $MEMBERS; do peer=${member}_peer; cluster+=,$member=$url:${!peer}; done
+  peer=$1_peer
+  printf 'exec %s' "$CONTROL"
+  printf ' %q' "--name=$1" "--data-dir=$DIR/$1" "--initial-cluster=${cluster#,}" \
+    --{listen,advertise}-client-urls="$url:${!client}" \
+    --{listen,initial-advertise}-peer-urls="$url:${!peer}"
 }
 in_group() { set -m; "${@:2}" </dev/null & set +m; echo $! >"$DIR/$1"; disown; }
 is_running() { kill -0 "$(<"$1")" 2>/dev/null; }
@@ -188,8 +208,6 @@ is_rejected() {
 is_answer() { is_served || is_rejected ''; }
 is_understood() { is_served || is_store_error || has_error 'no response'; }
 
-CONTENTS='key|value|lease|(create|mod|compact)_revision|version|count|more|deleted|succeeded|type'
-CONTENTS+='|canceled|TTL|keys|users|roles|permType|range_end|enabled|alarm|hash'
 # matches RESPONSE...: the response equals these, except in ids and terms.
 matches() {
   local order=cat fields=$CONTENTS
@@ -266,6 +284,7 @@ clean_up() {
 }
 
 shopt -s nullglob
+tested=$BINARY
 BINARY=${1:-$BINARY} token='' seconds='' response='' was_ready='' doubts='' missing=''
 unset is_defect is_correct
 [[ $BINARY = [^/]*/* ]] && BINARY=$PWD/$BINARY

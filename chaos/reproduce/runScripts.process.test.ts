@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { failed } from '../../reports';
+import { describeScript } from '../../reports/diagnosis/findingText';
+import { noRuns } from '../plans/triage/rates';
 import { emptyReport } from '../run/report';
 import { Scheduler } from '../schedule/scheduler';
 import { EarlyScripts, withScriptRuns } from './runScripts';
@@ -41,4 +43,26 @@ it.each([
   expect(run!.outcome).toBe(outcome);
   // A script that passes on the faulty store is withdrawn.
   expect(text !== undefined).toBe(outcome === 'reproduced');
+});
+
+it.each([
+  ['baseline', 0, /^reproduced .* passed on the baseline/],
+  ['baseline', 1, /^none, because it did not pass on the baseline/],
+  ['baseline', 2, /^none, because it did not pass on the baseline/],
+  ['reference', 0, /^reproduced .* passed on the reference/],
+  ['reference', 1, /^none, because it did not pass on the reference/],
+  ['reference', 2, /had no control/],
+])('a script whose control on the %s exits with %i', async (store, exitCode, description) => {
+  const isControl = store === 'baseline' ? '"$1" = /bin/sh' : '"$CONTROL"';
+  const script = { text: `[ ${isControl} ] && exit ${exitCode}; exit 1` };
+  const result = failed({ id: 'a', title: 'A' }, {}, finding, { title: '', lines: [], script });
+  const outcome = store === 'baseline' ? 'regression' : 'both';
+  const trial = { ...finding, outcome, target: noRuns, baseline: noRuns } as const;
+  const empty = emptyReport({ title: '', command: '' }, 'etcd', '');
+  const target = { kind: 'etcd', runtime: 'process' } as const;
+  const { properties } = await withScriptRuns(
+    { ...empty, properties: [{ ...result, trial }] },
+    { builds: { target, baseline: { ...target, binary: '/bin/sh' } } },
+  );
+  expect(describeScript(properties[0]!.counterexample!.script)).toMatch(description);
 });

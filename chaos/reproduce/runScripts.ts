@@ -1,4 +1,4 @@
-/** Runs the script of each finding, so that its bug report can say whether the script works. */
+/** Runs the script of each finding, and its control, so that a bug report offers no false one. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +10,7 @@ import { PortReservation } from '../targets/freePorts';
 import { fileTail, MemberProcess } from '../targets/memberProcess';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { pause } from '../waits/wait';
+import { launchOf, type Builds, type Launch } from './control';
 import { scriptInputs } from './variables';
 
 const LIMIT_MS = 120_000;
@@ -23,6 +24,7 @@ const outcomes = ['not reproduced', 'reproduced'] as const;
 export async function runScript(
   { text = '', portCount = 0 }: Script,
   signal?: AbortSignal,
+  { argv = [], environment: own }: Launch = {},
 ): Promise<ScriptRun | undefined> {
   using ports = new PortReservation();
   const directory = mkdtempSync(join(tmpdir(), 'crucible-script-'));
@@ -35,8 +37,14 @@ export async function runScript(
     chmodSync(directory, 0o711);
     const inputs = scriptInputs.get(text) ?? [];
     const PORTS = (await ports.take(portCount)).join(' ');
-    const environment = { ...Object.fromEntries(inputs), PORTS, TMPDIR: directory };
-    const program = { command: 'bash', argv: [file], environment };
+    const environment = {
+      ...Object.fromEntries(inputs),
+      CONTROL: '',
+      ...own,
+      PORTS,
+      TMPDIR: directory,
+    };
+    const program = { command: 'bash', argv: [file, ...argv], environment };
     const shell = new MemberProcess({ ...program, name: 'script', marker: directory, logFile });
     await shell.start();
     const endMs = performance.now() + LIMIT_MS;
@@ -54,14 +62,31 @@ export async function runScript(
   }
 }
 
-/** A script that passes on the faulty store would pass on any, so it is withdrawn. */
-function withRun<T extends PropertyResult>(result: T, run: ScriptRun): T {
-  const { counterexample } = result;
-  const written = counterexample!.script!;
-  const whyNone = 'repeating its requests did not show the defect, which may depend on timing';
-  const withdrawn = { ...(written.setup && { setup: written.setup }), whyNone };
-  const script = { ...(run.outcome === 'not reproduced' ? withdrawn : written), run };
-  return { ...result, counterexample: { ...counterexample, script } };
+function withScript<T extends PropertyResult>(result: T, script: Script): T {
+  return { ...result, counterexample: { ...result.counterexample, script } };
+}
+
+/** Returns a script with its runs. It is withdrawn if they show that it proves nothing. */
+async function tried(
+  written: Script,
+  builds: Builds | undefined,
+  signal: AbortSignal,
+): Promise<Script> {
+  const { setup, run = await runScript(written, signal) } = written;
+  if (run === undefined) return written;
+  const withdrawn = (whyNone: string): Script => ({ ...(setup && { setup }), run, whyNone });
+  if (run.outcome !== 'reproduced')
+    return withdrawn('repeating its requests did not show the defect, which may depend on timing');
+  const launch = builds ? launchOf(written, builds) : 'this command has no other store';
+  if (typeof launch === 'string') return { ...written, run, whyNoControl: launch };
+  const other = await runScript(written, signal, launch);
+  if (other === undefined) return { ...written, run, whyNoControl: 'the run ended first' };
+  const control = { ...other, store: builds!.baseline ? 'baseline' : 'reference' } as const;
+  if (control.outcome === 'not reproduced') return { ...written, run, control };
+  // The reference lacks the flags of the test, and the set-up of a cluster file.
+  if (control.outcome === 'inconclusive' && control.store === 'reference')
+    return { ...written, run, whyNoControl: 'it gave no verdict on the reference' };
+  return { ...withdrawn(`it did not pass on the ${control.store} either`), control };
 }
 
 /** Runs scripts beside the tests. They mostly wait, so at the end they would idle the machine. */
@@ -92,8 +117,9 @@ export class EarlyScripts {
   /** Adds the runs that reproduced their defect. Load may have spoiled the others. */
   attach(results: readonly CheckResult[]): readonly CheckResult[] {
     return results.map((result) => {
-      const run = this.runs.get(result.counterexample?.script?.text);
-      return run?.outcome === 'reproduced' ? withRun(result, run) : result;
+      const script = result.counterexample?.script;
+      const run = this.runs.get(script?.text);
+      return run?.outcome === 'reproduced' ? withScript(result, { ...script, run }) : result;
     });
   }
 }
@@ -101,10 +127,10 @@ export class EarlyScripts {
 /** Returns the report with the outcomes of the scripts. Those of known findings are not run. */
 export async function withScriptRuns(
   report: RunReport,
-  options: SchedulerOptions,
+  { builds, ...options }: SchedulerOptions & { readonly builds?: Builds | undefined },
 ): Promise<RunReport> {
   const scheduler = new Scheduler(options);
-  const tried = new Map<PropertyResult, PropertyResult>();
+  const results = new Map<PropertyResult, PropertyResult>();
   for (const [i, { known, properties }] of diagnose(report).entries()) {
     const candidates = properties
       .flatMap((result) => {
@@ -119,14 +145,15 @@ export async function withScriptRuns(
       seconds: USUAL_SECONDS,
       run: async ({ signal }) => {
         for (const { result, script } of candidates.slice(0, CANDIDATES_MAX)) {
-          const run = script.run ?? (await runScript(script, signal));
-          if (run === undefined) return;
-          tried.set(result, withRun(result, run));
-          if (run.outcome === 'reproduced') return;
+          // A baseline that has the defect too is no control.
+          const baseline = result.trial?.outcome === 'regression' ? builds?.baseline : undefined;
+          const own = await tried(script, builds && { ...builds, baseline }, signal);
+          results.set(result, withScript(result, own));
+          if (own.text !== undefined) return;
         }
       },
     });
   }
   await scheduler.run();
-  return { ...report, properties: report.properties.map((one) => tried.get(one) ?? one) };
+  return { ...report, properties: report.properties.map((one) => results.get(one) ?? one) };
 }

@@ -10,6 +10,7 @@ import { op } from '../../src/history';
 import { Stage } from '../stage';
 import { Listener } from '../suite/watches/listener';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
+import { launchOf, type Launch } from './control';
 import { correctEvents, correctOutput } from './correct';
 import { etcdctlWords, NotExpressible } from './etcdctl';
 import { runScript } from './runScripts';
@@ -154,6 +155,31 @@ describe('a script for etcd', () => {
     expect(await outcomeOf(await scriptFor({ command: MEMBER, samePorts }))).toBe('reproduced');
   });
 
+  it('starts a control in place of the members of a cluster file', async () => {
+    const script = await scriptFor({ command: MEMBER.split(/ +/) });
+    const [target, baseline] = ['cluster.yaml', 'baseline.yaml'].map(
+      (name) => ({ kind: 'cluster', file: join(directory, name) }) as const,
+    );
+    writeFileSync(baseline!.file, JSON.stringify({ name: 'base', command: 'echo other {port}' }));
+    const runOn = (other: TargetChoice) =>
+      runScript(
+        script,
+        undefined,
+        launchOf(script, { target: target!, baseline: other }) as Launch,
+      );
+    expect((await runOn(baseline!))?.output).toMatch(/other \d+/);
+    expect((await runOn(target!))?.outcome).toBe('reproduced');
+    expect((await runOn({ kind: 'etcd', runtime: 'process' }))?.outcome).toBe('reproduced');
+  });
+
+  it('pins no revision after concurrent writes', async () => {
+    await using stage = await open('etcd');
+    await Promise.all(['a', 'b'].map((key) => stage.done(stage.client.put({ key, value: '1' }))));
+    const sinceMs = performance.now();
+    await stage.done(stage.client.range({ key: 'a' }));
+    expect(scriptOf(stage.cluster.transcript, { sinceMs }).whyNone).toContain('race');
+  });
+
   it('sets up what a cluster file describes, and reads its secrets from variables', async () => {
     const environment = jest.replaceProperty(process, 'env', {
       ...process.env,
@@ -175,9 +201,18 @@ describe('a script for etcd', () => {
       },
     });
     environment.restore();
-    expect(JSON.stringify(script)).not.toMatch(/Zq7-|Zq7 |SHORT=on|unnamed-/);
+    expect(JSON.stringify(script)).not.toMatch(
+      /Zq7-|Zq7 |SHORT=on|unnamed-|--password|touch prepared/,
+    );
     expect(script.variables).toEqual(
-      expect.arrayContaining(['WORD', 'SHORT', 'KINE_X', 'FILE_STORE_CONF']),
+      expect.arrayContaining([
+        'WORD',
+        'SHORT',
+        'KINE_X',
+        'FILE_STORE_CONF',
+        'COMMAND',
+        'DB_PREPARE',
+      ]),
     );
     expect(await outcomeOf(script)).toBe('reproduced');
     const { status, stdout } = spawnSync('bash', ['-c', script.text!], { encoding: 'utf8' });
@@ -242,6 +277,7 @@ describe('a script with other steps', () => {
   it.each([
     [0, '{"count":"1"}'],
     [1, '{"count":"2"}'],
+    [1, '{"count":"1","authRevision":"2"}'],
     [2, 'Not Found'],
   ])('exits with %i if one of two members responds with %s', (status, second) => {
     const request = `request() { [ $1 = m1 ] && echo '{"count":"1"}' || echo '${second}'; }`;

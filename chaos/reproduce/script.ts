@@ -4,7 +4,7 @@
  * Invariants:
  * - Text from users and stores appears only in single quotes, or in a comment of one line.
  * - A script exits with 0 only if it observed the correct behaviour.
- * - A script holds no secret, and no configuration file. Those come from its variables.
+ * - A script holds no secret, and no file or command of the user. Those come from its variables.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ import {
 } from './steps';
 import type { Message, Program, Transcript } from './transcript';
 import { identifier, namesMembers, scriptInputs, Variables } from './variables';
-import { comment, expectationOf, verdictLines } from './verdict';
+import { comment, comparedFields, expectationOf, verdictLines } from './verdict';
 
 const STEPS_MAX = 200;
 const CHARACTERS_MAX = 200_000;
@@ -54,11 +54,16 @@ export function offenceOfCrash({ function: name, line, isPanic, reason = '' }: C
 export function scriptOf(transcript: Transcript | undefined, offence: Offence): Script {
   if (transcript === undefined) return { whyNone: 'the members were not processes of this run' };
   const { actions, members } = transcript;
-  const { command, argv } = actions.find((action) => action.type === 'start')!.program;
+  const { command, argv, template } = actions.find((action) => action.type === 'start')!.program;
   const words = [command, ...argv].map((word) =>
     withoutNamedVariables(word).replaceAll(members[0]!.dataDirectory, 'DIR'),
   );
-  const commandLine = withoutSecrets(words.map(shellWord).join(' '));
+  const flags = template?.values['flags'];
+  const commandLine = withoutSecrets(
+    template
+      ? `the "command" of the cluster file${flags ? `, with ${flags}` : ''}`
+      : words.map(shellWord).join(' '),
+  );
   const setup = { memberCount: members.filter(({ isHelper }) => !isHelper).length, commandLine };
   return { setup, ...textOf(transcript, offence) };
 }
@@ -79,7 +84,7 @@ function textOf(transcript: Transcript, offence: Offence): Script {
   }
 }
 
-function clientOf({ hasGateway }: Transcript): string {
+function clientOf({ hasGateway }: Transcript): 'curl' | 'etcdctl' {
   return hasGateway ? 'curl' : 'etcdctl';
 }
 
@@ -122,12 +127,13 @@ class Writer {
     }
   }
 
-  script(): Required<Pick<Script, 'text' | 'portCount' | 'variables'>> {
+  script(): Required<Pick<Script, 'text' | 'portCount' | 'variables' | 'client'>> {
     const { steps, ports, transcript, variables } = this;
     const { logText } = this.offence;
     this.writeSteps();
     const binary = variables.word(binaryOf(steps.find((step) => step.type === 'start')!.program));
     const helpers = readFileSync(join(packageDirectory(), 'chaos/reproduce/helpers.sh'), 'utf8');
+    const members = transcript.members.flatMap(({ name, isHelper }) => (isHelper ? [] : name));
     const names = [...variables.inputs.keys()];
     const text = [
       '#!/usr/bin/env bash',
@@ -136,6 +142,8 @@ class Writer {
       '# Exit code: 1 if the defect occurs, 0 if the correct behaviour is observed, otherwise 2.',
       `NEEDS='${names.join(' ')}'`,
       `BINARY=${binary}`,
+      `MEMBERS='${members.join(' ')}'`,
+      `CONTENTS='${comparedFields().join('|')}'`,
       `CLIENT=${clientOf(transcript)}`,
       `PORTS=\${PORTS:-${ports.map((_, i) => FIRST_PORT + i).join(' ')}}`,
       `read -r ${ports.join(' ')} _ <<<"$PORTS"`,
@@ -147,7 +155,7 @@ class Writer {
       helpers,
     ].join('\n');
     scriptInputs.set(text, variables.inputs);
-    return { text, portCount: ports.length, variables: names };
+    return { text, portCount: ports.length, variables: names, client: clientOf(transcript) };
   }
 
   private writeSteps(): void {
@@ -317,7 +325,14 @@ class Writer {
     this.clockMs = Math.max(this.clockMs, step.endMs);
     if (isEvidence) {
       const hasRevision = !this.isFilled && gatewayPath(rpc)?.startsWith('kv/') === true;
-      lines.push(...verdictLines(step, { variables, hasGateway, hasRevision }));
+      lines.push(
+        ...verdictLines(step, {
+          variables,
+          hasGateway,
+          hasRevision,
+          isConcurrent: lines.includes(OVERLAP),
+        }),
+      );
     } else if (number !== undefined || this.verbOf(step) === 'send') {
       const isSignalled = this.stepsDuring(step).some(({ type }) => type === 'signal');
       lines.push(expectationOf(step, isCrash && !isSignalled, variables));

@@ -31,6 +31,8 @@ export interface Program {
   readonly environment: Readonly<Record<string, string>>;
   /** It is created if missing. Default: that of this process. */
   readonly workingDirectory?: string | undefined;
+  /** Set if the user wrote the command. Any part of it may be secret, so reports only name it. */
+  readonly template?: Template | undefined;
 }
 
 export type Action =
@@ -47,12 +49,15 @@ interface RecordedProcess {
   readonly ports: Readonly<Record<string, readonly number[]>>;
 }
 
-/** An entry of `files` in a cluster file, with the values of its placeholders for one member. */
-export interface FileTemplate {
-  readonly path: string;
+/** A field of a cluster file, with the values of its placeholders for one process. */
+export interface Template {
   readonly name: string;
   readonly text: string;
   readonly values: Readonly<Record<string, string | number>>;
+}
+
+export interface FileTemplate extends Template {
+  readonly path: string;
 }
 
 export interface RecordedMember extends RecordedProcess {

@@ -12,7 +12,8 @@ const FILLER = String.raw`(?<group>[\w+/.]{4})\k<group>{30,20000}`;
 const EXPRESSION = '\u0000';
 const SEPARATOR = '\u0001';
 /** The script and its own programs use these variables, and many that are not in upper case. */
-const OWN_NAME = /^(?:BINARY|CLIENT|CONTENTS|CRASH|DIR|NEEDS|PORTS|PATH|TMPDIR|SECONDS)$/;
+const OWN_NAME =
+  /^(?:BINARY|CLIENT|CONTENTS|CONTROL|CRASH|DIR|MEMBERS|NEEDS|PORTS|PATH|TMPDIR|SECONDS)$/;
 const UNSAFE_NAME = /^(?:LD_|BASH|\d)|[^A-Z\d_]/;
 
 /** The variables that each script needs, by its text. They stay out of the saved results. */

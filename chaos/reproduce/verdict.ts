@@ -4,6 +4,7 @@
  */
 import { describeFields } from '../../models/etcd/etcdDescribe';
 import type { WatchRequest, WatchResponse } from '../../src/api';
+import { allRpcs, type DescMessage } from '../../src/api/schema';
 import { escapeTerminal } from '../../src/basics/escapes';
 import { shellWord } from '../../src/basics/shell';
 import { shortened } from '../../src/basics/words';
@@ -21,10 +22,28 @@ export interface VerdictOptions {
   readonly hasGateway: boolean;
   /** Whether the revision in the header is the same in every run. */
   readonly hasRevision: boolean;
+  /** Whether earlier requests overlapped, so that their revisions depend on timing. */
+  readonly isConcurrent: boolean;
 }
 
 /** A client that gave up sooner than this did not wait for a response. */
 const PATIENCE_MS_MIN = 1_000;
+
+/** These messages and fields differ between two clusters, or between two clients. */
+const VARYING_MESSAGE = /^(?:ResponseHeader|StatusResponse|SnapshotResponse|Member)$/;
+const VARYING_FIELD = /^(?:ID|memberID|token|watch_id|created|fragment|cancel_reason)$/;
+
+/** Returns the names of all other fields that a response can have, at any depth. */
+export function comparedFields(): readonly string[] {
+  const messages = new Set<DescMessage>([...allRpcs.values()].map(({ output }) => output));
+  const names = new Set<string>();
+  for (const { name: own, fields } of messages)
+    for (const { name, message } of VARYING_MESSAGE.test(own) ? [] : fields) {
+      if (message !== undefined) messages.add(message);
+      else if (!VARYING_FIELD.test(name)) names.add(name);
+    }
+  return [...names];
+}
 
 export function comment(label: string, messages: readonly Message[]): string {
   const texts = messages.map((one) => describeFields(plainMessage(one, ['header']), false));
@@ -55,6 +74,7 @@ export function verdictLines(step: Exchange, options: VerdictOptions): readonly 
   if (error !== undefined)
     lines.push(`defect_if has_error ${options.variables.word(error, step.rpc)}`);
   else if (correct?.type === 'rejection') lines.push('defect_if is_served');
+  else if (options.isConcurrent) throw new NotExpressible('requests that race for revisions');
   else {
     const texts = responses.map(json).join(' ');
     lines.push(comment('With the defect:', responses), `defect_if matches ${texts}`);

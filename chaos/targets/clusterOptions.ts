@@ -106,6 +106,7 @@ export interface MemberProgram extends Pick<PlacedMember, 'ready' | 'init'> {
   readonly argv: readonly string[];
   readonly stopSignal?: NodeJS.Signals;
   readonly workingDirectory?: string;
+  readonly template?: Program['template'];
   readonly files?: MemberFiles | undefined;
   /** The same files as they are written in the cluster file, for a script. */
   readonly templates?: readonly FileTemplate[];

@@ -111,9 +111,15 @@ export class MemberProcess extends MemberUnit {
 
   private async spawn(): Promise<void> {
     const { environment } = this;
-    const { name, marker, logFile, gate, workingDirectory } = this.options;
+    const { name, marker, logFile, gate, workingDirectory, template } = this.options;
     const [command = '', ...argv] = [...(gate?.prefix() ?? []), this.command, ...this.argv];
-    const program = { command: this.command, argv: this.argv, environment, workingDirectory };
+    const program = {
+      command: this.command,
+      argv: this.argv,
+      environment,
+      workingDirectory,
+      template,
+    };
     this.options.onAction?.({ type: 'start', program });
     if (workingDirectory !== undefined) mkdirSync(workingDirectory, { recursive: true });
     for (const [path, text] of this.unwrittenFiles) {

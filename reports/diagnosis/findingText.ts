@@ -56,22 +56,22 @@ export function scripted({ properties, witness }: RootCause): PropertyResult {
   const having = (test: (script: Script) => unknown): PropertyResult | undefined =>
     properties.find(({ counterexample }) => test(counterexample?.script ?? {}));
   return (
-    having(({ run }) => run?.outcome === 'reproduced') ??
+    having(({ text, run }) => text && run?.outcome === 'reproduced') ??
     having(({ run }) => run) ??
     having(({ text }) => text) ??
     witness
   );
 }
 
-const scriptOutcomes = {
-  reproduced: 'reproduced the defect without raft-crucible',
-  'not reproduced': 'ran once, but did not reproduce the defect, which may depend on timing',
-  inconclusive: 'could not complete its steps',
-} as const;
-
-export function describeScript({ text, run, whyNone }: Script = {}): string {
-  if (text !== undefined) return run ? scriptOutcomes[run.outcome] : 'was written, but not run';
-  return whyNone === undefined ? 'none for this kind of test' : `none, because ${whyNone}`;
+export function describeScript({ text, run, control, whyNone, whyNoControl }: Script = {}): string {
+  if (text === undefined)
+    return whyNone ? `none, because ${whyNone}` : 'none for this kind of test';
+  if (control)
+    return `reproduced the defect without raft-crucible, and passed on the ${control.store}`;
+  if (run === undefined) return 'was written, but not run';
+  if (run.outcome !== 'reproduced') return 'ran once, but did not show the defect';
+  const reason = whyNoControl ? `, because ${whyNoControl}` : '';
+  return `failed on this build, but had no control${reason}`;
 }
 
 export type Detail = readonly [

@@ -23,7 +23,9 @@ export function nextCommandLines(
   const has = (name: string): boolean =>
     invocation?.options.some(({ flag }) => flag === name) ?? false;
   const again = (options: Readonly<Record<string, undefined>>): string =>
-    commandLineOf(withOptions(invocation!, { '--known': known?.path, ...options }));
+    commandLineOf(
+      withOptions(invocation!, { '--known': known?.path, '--seed': undefined, ...options }),
+    );
   const isNewlyAccepted = invocation !== undefined && worst === undefined && known?.isUpdated;
   const commands = {
     'See every check and finding in full':
@@ -42,7 +44,6 @@ export function nextCommandLines(
         '--quick': undefined,
         '--only': undefined,
         '--step': undefined,
-        '--seed': undefined,
       }),
   };
   return Object.entries(commands).flatMap(([purpose, command]) =>

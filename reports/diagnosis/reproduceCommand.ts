@@ -19,7 +19,7 @@ const quickFlags = ['--quick', '--step'];
 const storeFlags = ['--target', '--runtime', '--etcd-flags', '--tls', '--env', '--entrypoint'];
 
 /** The flags that say how clients reach the store. */
-const accessFlags = ['--cacert', '--cert', '--key', '--server-name', '--user', '--rate'];
+export const accessFlags = ['--cacert', '--cert', '--key', '--server-name', '--user', '--rate'];
 
 /** Returns the options that describe the store, and these other flags. */
 function storeOptions({ options }: CliInvocation, flags: readonly string[]) {
@@ -64,6 +64,7 @@ function narrowTo(
     const clearedFlags = Object.fromEntries(selectingFlags.map((flag) => [flag, undefined]));
     return withOptions(invocation, {
       ...clearedFlags,
+      ...(part === 'situations' && { '--quick': undefined }),
       '--only': testsOf(scenario ?? part, property),
     });
   }

@@ -184,12 +184,14 @@ function remarkLines(report: RunReport, { columns, isFull = false }: Screen): re
 }
 
 function scriptLines(causes: readonly RootCause[], { columns }: Screen): readonly string[] {
-  const runs = causes.flatMap((cause) => scripted(cause).counterexample?.script?.run ?? []);
-  const count = runs.filter(({ outcome }) => outcome === 'reproduced').length;
+  const scripts = causes.flatMap((cause) => scripted(cause).counterexample?.script ?? []);
+  const failing = scripts.filter(({ text, run }) => text && run?.outcome === 'reproduced');
+  const controlled = failing.filter(({ control }) => control);
   const text =
-    `Scripts that need only the store reproduced ${count} of ` +
-    `${counted(causes.length, 'finding')}. They are in findings/, with the bug reports.`;
-  return runs.length === 0 ? [] : wrap(text, columns);
+    `Scripts that need only the store failed for ${failing.length} of ` +
+    `${counted(causes.length, 'finding')}, and ${controlled.length} ` +
+    'of them passed a control. They are in findings/, with the bug reports.';
+  return failing.length === 0 ? [] : wrap(text, columns);
 }
 
 /** Says how much work a passing result rests on. */

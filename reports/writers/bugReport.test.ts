@@ -66,8 +66,9 @@ it('a report is marked private, and speaks of upstream issues only where they ar
 
 it("a run gets a folder for each finding, and a second report keeps the user's files", () => {
   const run = { outcome: 'reproduced', output: HOSTILE } as const;
+  const control = { outcome: 'not reproduced', output: '', store: 'baseline' } as const;
   const setup = { memberCount: 1, commandLine: 'etcd --some-flag' };
-  const stale = result('stale', {}, { text: 'exit 1', run, setup });
+  const stale = result('stale', {}, { text: 'exit 1', run, setup, control });
   writeReports(on('etcd', crash('a.go:1'), stale), directory);
   const read = (path: string) => readFileSync(join(directory, path), 'utf8');
   for (const path of ['1-private/report.md', '2/report.md', '2/reproduce.sh']) {
@@ -82,4 +83,14 @@ it("a run gets a folder for each finding, and a second report keeps the user's f
   writeReports(on('etcd', stale), directory);
   const files = readdirSync(join(directory, 'findings'), { recursive: true });
   expect(files.sort()).toEqual(['1', '1/report.md', '1/reproduce.sh', '2', '2/notes']);
+});
+
+it('a report calls no script a reproduction without a control, and has a copy of the plan', () => {
+  const script = { text: 'exit 1', run: { outcome: 'reproduced', output: '' } } as const;
+  const invocation = { name: 'verify', operands: [], options: [] };
+  const stale = result('stale', { plan: '{}', planFile: '/elsewhere/plan-1.json' }, script);
+  writeReports({ ...on('etcd', stale), invocation }, directory);
+  const read = (name: string) => readFileSync(join(directory, 'findings/1', name), 'utf8');
+  expect(read('report.md')).toMatch(/had no control[^]*crucible replay plan\.json/);
+  expect(read('plan.json')).toBe('{}');
 });

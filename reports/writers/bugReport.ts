@@ -3,11 +3,12 @@ import { mkdirSync, rmdirSync, rmSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { escapeMarkdown } from '../../src/basics/escapes';
-import { counted } from '../../src/basics/words';
+import { counted, listed } from '../../src/basics/words';
 import { targetText } from '../checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { causeTitle, describeScript, findingDetails, scripted } from '../diagnosis/findingText';
 import { guaranteeOf } from '../diagnosis/guarantees';
+import { accessFlags, planCommand } from '../diagnosis/reproduceCommand';
 import { clusterSizeOf } from '../diagnosis/upstream';
 import { describeVulnerability } from '../diagnosis/vulnerability';
 import { optionValue, pastable } from '../invocation';
@@ -16,7 +17,7 @@ import { writeAtomically } from '../writeAtomically';
 import { codeBlock, detailLine } from './markdown';
 
 const FOLDER = 'findings';
-const [REPORT, SCRIPT] = ['report.md', 'reproduce.sh'];
+const [REPORT, SCRIPT, PLAN] = ['report.md', 'reproduce.sh', 'plan.json'];
 
 /** Returns the paths, relative to the run, for the finding with this number. */
 export function bugReportPaths({ vulnerability }: RootCause, number: number) {
@@ -42,7 +43,11 @@ function setupSection(cause: RootCause, run: RunReport): readonly string[] {
 }
 
 export function bugReportOf(cause: RootCause, run: RunReport): string {
-  const { vulnerability, again } = cause;
+  const { vulnerability, witness } = cause;
+  const { invocation } = witness.origin ?? run;
+  // The folder has a copy of the plan, so that the command works wherever the report is sent.
+  const replay = cause.finding.plan && invocation && planCommand(invocation, PLAN, accessFlags);
+  const again = replay || cause.again;
   const { counterexample, title, finding = cause.finding } = scripted(cause);
   const { script, lines = [] } = counterexample ?? {};
   const guarantee = guaranteeOf(finding);
@@ -68,8 +73,17 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
     escapeMarkdown(`Script: ${describeScript(script)}.`),
     script?.text &&
       `Run \`bash ${SCRIPT} [BINARY]\` in this folder. It exits with 1 if the defect occurs.`,
-    script?.run && `The end of its output:\n\n${codeBlock([script.run.output.trimEnd()])}`,
-    again && `With raft-crucible:\n\n${codeBlock([pastable(again)])}`,
+    script?.variables?.length &&
+      escapeMarkdown(
+        `It reads ${listed(script.variables)} from its environment. Set them as in the test: ` +
+          'a command or a file as the cluster file has it, with its placeholders.',
+      ),
+    script?.text &&
+      script.run &&
+      `The end of its output:\n\n${codeBlock([script.run.output.trimEnd()])}`,
+    again &&
+      `With raft-crucible${replay ? ', in this folder' : ''}:\n\n${codeBlock([pastable(again)])}`,
+    'The logs of the members hold whatever the store prints. Read them before you share them.',
   ];
   return `${blocks.filter(Boolean).join('\n\n')}\n`;
 }
@@ -77,7 +91,7 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
 /** The numbers change with known.yaml. Any file that the user has added to a folder stays. */
 function removeBugReports(root: string): void {
   for (const name of readdirSync(root).filter((one) => /^\d+(?:-private)?$/.test(one))) {
-    for (const file of [REPORT, SCRIPT]) rmSync(join(root, name, file), { force: true });
+    for (const file of [REPORT, SCRIPT, PLAN]) rmSync(join(root, name, file), { force: true });
     if (readdirSync(join(root, name)).length === 0) rmdirSync(join(root, name));
   }
 }
@@ -93,5 +107,7 @@ export function writeBugReports(run: RunReport, directory: string): void {
     mkdirSync(dirname(join(directory, report)), { recursive: true });
     writeAtomically(join(directory, report), bugReportOf(cause, run));
     if (text !== undefined) writeAtomically(join(directory, script), text);
+    if (cause.finding.plan)
+      writeAtomically(join(directory, dirname(report), PLAN), cause.finding.plan);
   }
 }

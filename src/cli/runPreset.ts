@@ -57,6 +57,7 @@ export async function runPreset(
     ...planOf(options, invocation, task),
     title: titleOf(suite, wanted.kind),
     target: wanted.kind,
+    builds: { target: wanted, baseline: baseline?.target },
     shard,
     checkTargets: () => surroundings.checkBinaries(wanted, baseline?.target, task),
   };

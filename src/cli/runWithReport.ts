@@ -9,6 +9,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { emptyReport } from '../../chaos';
+import type { Builds } from '../../chaos/reproduce/control';
 import { withScriptRuns } from '../../chaos/reproduce/runScripts';
 import {
   commandLineOf,
@@ -34,6 +35,8 @@ export interface ReportedRunPlan {
   readonly seed: string;
   /** The kind of target, to show in the report if no cluster ever starts. */
   readonly target: string;
+  /** The stores, for the controls of scripts. Default: those have none. */
+  readonly builds?: Builds;
   readonly runsDirectory: string;
   /** The shard that this run executes, if the tests are split across machines. */
   readonly shard?: Shard | undefined;
@@ -170,6 +173,7 @@ export async function runWithReport(
     const result = await run(directory, { title: plan.title, command, onTarget });
     report = markKnown({ ...result, target: targetOf(result) }, plan.known, plan.signal?.aborted);
     const withScripts = await withScriptRuns(report, {
+      builds: plan.builds,
       signal: plan.signal,
       deadlineSeconds: (plan.deadlineSeconds ?? Infinity) - (performance.now() - startedMs) / 1_000,
       onProgress: (text) => plan.progress?.update(`bug reports: ${text}`),

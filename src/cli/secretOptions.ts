@@ -27,7 +27,12 @@ export function entryOf(text: string): readonly [name: string, value: string] {
 export function noteSecretOptions(words: readonly string[]): void {
   const parts = words.flatMap((word) => splitFlag(word));
   noteCredentials(words);
-  for (const [i, value = ''] of parts.entries()) noteOption(parts[i - 1] ?? '', value);
+  let flag = '';
+  // A user may give one flag several values by mistake, as in `--env A=1 B=2`.
+  for (const part of parts as string[]) {
+    noteOption(flag, part);
+    if (flag !== '--env' || part.startsWith('-')) flag = part;
+  }
 }
 
 /** Returns the value of a flag as it may be shared. `--env NAME` reads the variable again. */

@@ -12,7 +12,6 @@ import { parseDocument, Scalar, visit } from 'yaml';
 
 import { groupBy } from '../../../src/basics/lists';
 import type { TlsOptions } from '../../../src/client';
-import { packageDirectory } from '../../../src/runtime/packageDirectory';
 import { noteCredentials, noteVariables } from '../../../src/runtime/secrets';
 import { readText } from '../../../src/runtime/textFile';
 import type { Cluster } from '../target';
@@ -31,8 +30,8 @@ import {
 } from './document';
 import { ClusterFileError, type CommandText } from './fieldReader';
 import { assertClusterFits, assertContentFits, clusterLimits } from './limits';
-import { clientUrlOf, programOf, validatePrograms, withFlags } from './programs';
-import { TemplateError } from './template';
+import { clientUrlOf, programOf, validatePrograms } from './programs';
+import { STORES_FOLDER, TemplateError } from './template';
 
 export interface ClusterFileOptions extends Pick<
   ProcessClusterOptions,
@@ -50,9 +49,6 @@ export interface ClusterFileOptions extends Pick<
 }
 
 const allowMissing = { throwIfNoEntry: false } as const;
-
-/** Bundled cluster files, which can be named without a path: `cluster:kine-sqlite`. */
-const STORES_FOLDER = join(packageDirectory(), 'chaos', 'stores');
 
 /** Returns the path of a cluster file, given a path or the name of a bundled file, or throws. */
 export function clusterFileNamed(name: string): string {
@@ -109,7 +105,7 @@ function contentOf(file: string): unknown {
 
 /** Expands all templates once, so that a misspelled placeholder is reported before any start. */
 function validateTemplates(document: ClusterDocument): void {
-  validatePrograms({ ...document, command: withFlags(document.command, document.flags.flat()) });
+  validatePrograms(document);
   for (const { name, command: startCommand, prepare, ready } of document.companions) {
     for (const text of [startCommand, prepare, ready]) {
       if (text !== undefined) expandCommand(text, { port: 1, data: '/data', here: '/', name });
@@ -125,7 +121,6 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
   const environment = { ...document.environment, ...options.environment };
   const { file, directory, disks, diskBytes, fakeClock, fileCalls, messages } = options;
   const forFaults = { disks, diskBytes, fakeClock, fileCalls, messages };
-  const command = withFlags(document.command, options.flags ?? []);
   const fileDirectory = dirname(resolve(file));
   const own = readClientTls(file, document);
   const tls = (own ?? options.clientTls) && { ...own, ...options.clientTls };
@@ -149,7 +144,8 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     known: declaredCapabilities(document),
     leaderHint: '`leader: false`, if this store has none',
     listedFlags: document.flags,
-    programOf: (place) => programOf({ ...document, command, environment }, fileDirectory, place),
+    programOf: (place) =>
+      programOf({ ...document, environment }, fileDirectory, place, options.flags),
     clientUrlOf: (location) => clientUrlOf(document, location, tls !== undefined),
     companions: companions.length > 0 ? { documents: companions, here: fileDirectory } : undefined,
   });

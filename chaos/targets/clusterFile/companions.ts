@@ -22,7 +22,7 @@ import { UnitGroup, type UnitAction } from '../memberUnit';
 import { forgetDirectory, rememberDirectory } from '../processRegistry';
 import type { CompanionDocument } from './document';
 import type { CommandText } from './fieldReader';
-import { expandScript, expandTemplate, type Variables } from './template';
+import { expandScript, expandTemplate, templateOf, type Variables } from './template';
 import { programEnvironment, withNamedVariables } from '../programEnvironment';
 
 export interface CompanionOptions extends Pick<WaitOptions, 'limitMs' | 'signal'> {
@@ -131,17 +131,18 @@ export class RunningCompanions extends UnitGroup implements Companions {
     return this.entries.map(({ document, port, variables }) => {
       const { name, environment, command, prepare, ready } = document;
       const workingDirectory = String(variables['data']);
-      const programOf = (text: CommandText): Program => {
-        return { ...expandCommand(text, variables), environment, workingDirectory };
+      const programOf = (field: string, text: CommandText): Program => {
+        const template = templateOf(`${name} ${field}`, text, variables);
+        return { ...expandCommand(text, variables), template, environment, workingDirectory };
       };
       const proxies = this.routes.filter(({ to }) => to === name).map(({ proxyPort }) => proxyPort);
       return {
         name,
         dataDirectory: workingDirectory,
         ports: { client: [port, ...proxies] },
-        program: programOf(command),
-        prepare: prepare === undefined ? undefined : programOf(prepare),
-        ready: ready === undefined ? undefined : programOf(ready),
+        program: programOf('command', command),
+        prepare: prepare === undefined ? undefined : programOf('prepare', prepare),
+        ready: ready === undefined ? undefined : programOf('ready', ready),
       };
     });
   }

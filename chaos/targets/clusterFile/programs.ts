@@ -10,7 +10,7 @@ import { programEnvironment } from '../programEnvironment';
 import { expandCommand } from './companions';
 import { FLAGS_PLACEHOLDER, type ClusterDocument } from './document';
 import { type CommandText } from './fieldReader';
-import { expandTemplate, type Variables } from './template';
+import { expandTemplate, templateOf, type Variables } from './template';
 
 function prefixed(prefix: string, values: Variables): Variables {
   return Object.fromEntries(Object.entries(values).map(([key, value]) => [prefix + key, value]));
@@ -60,7 +60,7 @@ function variablesOf({ cluster }: ClusterDocument, here: string, place: Placemen
 }
 
 /** Puts flags in the place of `{flags}`. They are written as the rest of the command is. */
-export function withFlags(command: CommandText, flags: readonly string[]): CommandText {
+function withFlags(command: CommandText, flags: readonly string[]): CommandText {
   if (typeof command === 'string') return command.split(FLAGS_PLACEHOLDER).join(flags.join(' '));
   return command.flatMap((word) => (word === FLAGS_PLACEHOLDER ? flags : word));
 }
@@ -70,6 +70,7 @@ export function programOf(
   document: ClusterDocument,
   here: string,
   place: Placement,
+  flags: readonly string[] = [],
 ): MemberProgram {
   const { own } = place;
   const variables = variablesOf(document, here, place);
@@ -92,7 +93,11 @@ export function programOf(
     ([path, text]) => [expandTemplate(path, variables), expandTemplate(text, variables)] as const,
   );
   return {
-    ...expandCommand(command, variables),
+    ...expandCommand(helper ? command : withFlags(command, flags), variables),
+    template: templateOf(helper ? `${own.helper} command` : 'command', command, {
+      flags: expandTemplate(flags.join(' '), variables),
+      ...variables,
+    }),
     stopSignal,
     workingDirectory,
     files: () => Object.fromEntries(contents),
@@ -102,7 +107,12 @@ export function programOf(
     initProgram:
       document.init === undefined
         ? undefined
-        : { ...expandCommand(document.init, variables), environment, workingDirectory },
+        : {
+            ...expandCommand(document.init, variables),
+            template: templateOf('init', document.init, variables),
+            environment,
+            workingDirectory,
+          },
   };
 }
 
@@ -118,7 +128,12 @@ export function validatePrograms(document: ClusterDocument): void {
   const companions = { variablesFor: () => Object.fromEntries(companionPorts) };
   for (const location of all) {
     const own = { ...location, socksPort: 1 };
-    programOf(document, '/', { own, all, setup: setupOf(own, all, paths), companions });
+    programOf(
+      document,
+      '/',
+      { own, all, setup: setupOf(own, all, paths), companions },
+      document.flags.flat(),
+    );
     clientUrlOf(document, own);
   }
 }

@@ -3,11 +3,20 @@
  * name is an error, since a typo would otherwise be passed to the store.
  */
 
+import { join } from 'node:path';
+
+import { shellWord } from '../../../src/basics/shell';
+import { packageDirectory } from '../../../src/runtime/packageDirectory';
+import type { Template } from '../../reproduce/transcript';
+import type { CommandText } from './fieldReader';
 import { quotedAfter } from './shellQuoting';
 
 export type Variables = Readonly<Record<string, string | number>>;
 
 export class TemplateError extends Error {}
+
+/** Bundled cluster files, which can be named without a path: `cluster:kine-sqlite`. */
+export const STORES_FOLDER = join(packageDirectory(), 'chaos', 'stores');
 
 const PLACEHOLDER = /(\$?)\{([A-Za-z][\w.-]*)\}/g;
 
@@ -40,4 +49,23 @@ export function expandScript(script: string, variables: Variables): string {
         .join('');
     },
   );
+}
+
+/** Returns a command as a shell script, with its placeholders. */
+export function scriptTextOf(command: CommandText): string {
+  if (typeof command === 'string') return command;
+  return ['exec', ...command]
+    .map((word) => (word === '{flags}' ? word : shellWord(word)))
+    .join(' ');
+}
+
+/** Returns what a bug report has in place of a command, unless that is from a bundled file. */
+export function templateOf(
+  name: string,
+  command: CommandText,
+  values: Variables,
+): Template | undefined {
+  return values['here'] === STORES_FOLDER
+    ? undefined
+    : { name, text: scriptTextOf(command), values };
 }
