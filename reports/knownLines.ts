@@ -49,8 +49,9 @@ export function expiryDateFrom(time: string | undefined): string | undefined {
 
 /** Returns the `reason` for known.yaml. It omits crashing requests, as the file is committed. */
 export function reasonFor(finding: Finding): string {
-  const { kind, title, crash } = finding;
-  if (crash === undefined) return kind === 'lost' ? findingKinds.lost.failureTitle : title;
+  const { kind, title, crash, counts } = finding;
+  if (crash === undefined)
+    return kind === 'lost' && counts?.['lost'] ? findingKinds.lost.failureTitle : title;
   const place = crash.function ?? crash.line;
   return `${findingKinds.crash.failureTitle}${place === undefined ? '' : ` in ${place}`}`;
 }

@@ -24,6 +24,7 @@ import { blameBaseline, otherSide, type OpenedBuild, type Pair, type Side } from
 import { rerunner, type Rerun } from './reruns';
 import { compareRecordsOf, type RecordOutcome } from './recordComparison';
 import { notComparedResult, withComparison } from './results';
+import { withSameCauses } from './sameCause';
 import { needsTrial, Trials } from './trials';
 
 export interface Baseline {
@@ -158,7 +159,7 @@ class TwoBuilds implements Comparison {
     // A deadline would leave the accepted ones no time after the baseline's search.
     if (timeLeft() !== undefined && !suite.hasLongTests) trials.begin('target', target);
     const decided = await trials.decide({ target, baseline: await this.searchBaseline(report) });
-    return withComparison(
+    const compared = withComparison(
       { ...report, properties: [...properties, ...trials.missedByTarget] },
       {
         ...baseline,
@@ -168,6 +169,8 @@ class TwoBuilds implements Comparison {
         onlyOnBaseline: [...undrawnOn(opened), ...unrun],
       },
     );
+    this.onProgress('looking for regressions with the same cause');
+    return withSameCauses(compared, opened.target, this.signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

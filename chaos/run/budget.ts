@@ -5,6 +5,10 @@ export const shares = {
   part: 0.6,
   /** The first slices of all parts may take this much. Shrinking gets the rest at least. */
   firstRound: 0.5,
+  /** What one of the worst few failures may take of the time that is left for shrinking. */
+  worstFailure: 0.75,
+  /** The other tests wait for the basic ones, but no longer than this. */
+  basics: 0.2,
   /** The random requests of a comparison. One workload waits for them. */
   requests: 0.2,
   /** Scenarios of a fixed length run in their short form if they would leave timed ones less. */

@@ -6,6 +6,7 @@ import { profiles, type ProfileName } from '../workloads/profile';
 import { scenarioOf, type Scenario } from '../runners/scenario';
 import { underFaults } from '../runners/underFaults';
 import { CASES_DEFAULT, EXPLORE } from '../searches/explore/explore';
+import { hasTag } from '../stage';
 import { scenarios, situations } from '../suite';
 import { quickMemory } from '../suite/resources/memory';
 import { quickLag } from '../suite/snapshots/lag';
@@ -18,6 +19,7 @@ import { WORKLOADS } from './kinds/workloads';
 export const partNames = [SIMULATION, API, EXPLORE, REQUESTS, SITUATIONS, WORKLOADS];
 export const allWorkloadNames = [...workloadNames, API_SERVER_TEST_NAME];
 export const situationNames = situations.map(({ name }) => name);
+export const basicSituations = situations.filter((test) => hasTag(test, 'basic'));
 export const scenarioNames = scenarios.map(({ name }) => name);
 /** The tests of a full run of `verify`. */
 export const verifyNames = [...partNames, ...allWorkloadNames, ...situationNames];

@@ -125,3 +125,15 @@ it('a check without evidence follows only from a defect that denies it that evid
     reportOf(failure('requests', kind, ''), open).properties.at(-1)!.symptomOf;
   expect([causeAfter('counting'), causeAfter('missed')]).toEqual(['requests', undefined]);
 });
+
+it('a basic failure leads the report, and explains only the failures that need its fault', () => {
+  const afterFault = { trigger: 'fault' };
+  expect(
+    causesOf(
+      failure('kv/durable', 'lost', 'a', afterFault),
+      failure('requests', 'lost', 'b'),
+      failure('situations/kill', 'stale', 'c', { ...afterFault, breaks: 'restart' }),
+      failure('situations/stop', 'stale', 'c', { ...afterFault, breaks: 'stop' }),
+    ),
+  ).toEqual(['situations/stop', 'requests', ofRow.id]);
+});

@@ -16,11 +16,15 @@ import { effectsOfRows } from '../validate/effects';
 import { API, signatureOfRow } from '../validate/results';
 import type { Outcomes } from '../validate/validate';
 import type { Row } from '../validate/rows';
+import { conditionsOf } from '../plans/triage/conditions';
 
 type Failure = PropertyResult & { readonly finding: Finding };
 
 const isUnshrunk = ({ plan }: Finding): boolean =>
   plan !== undefined && parsePlan(plan).plan.isUnfinished === true;
+
+/** What clients see of a store that loses data. */
+const effectsOfLosses: readonly Category[] = ['data', 'reads', 'locks', 'events', 'api'];
 
 const isWorseThanRead = (category: Category): boolean => rankOf(category) < rankOf('reads');
 const graveKinds: readonly string[] = [...Object.values(findingKinds), ...Object.values(kinds)]
@@ -82,6 +86,31 @@ function rowFor(failure: Failure, outcomes: Outcomes): string | undefined {
   return [...rowsBy('options'), ...rowsBy('failures')][0];
 }
 
+/** Whether a failure depends on a condition, as far as its plan or its faults tell. */
+function needsCondition(
+  { plan: text, category, fault, trigger }: Finding,
+  condition: string,
+): boolean {
+  const { plan, shows } = text === undefined ? {} : parsePlan(text);
+  if (shows?.trigger !== undefined) return shows.trigger.includes(condition);
+  if (!effectsOfLosses.includes(category)) return false;
+  if (plan !== undefined) return conditionsOf(plan).includes(condition);
+  return condition === 'restart' && (fault !== undefined || trigger === 'fault');
+}
+
+/** Returns the signature of the basic failure that explains another one. */
+function basicFor(failure: Failure, all: readonly Failure[]): string | undefined {
+  const basics = all.filter(({ finding }) => finding.breaks);
+  const breaking = (condition: string) =>
+    basics.find(({ finding }) => finding.breaks === condition);
+  // A store that loses data at every kill is best described by a loss at a clean restart.
+  const ofRestart = breaking('restart') && (breaking('stop') ?? breaking('restart'));
+  const causes = basics.filter(({ finding }) => needsCondition(failure.finding, finding.breaks!));
+  const isOfRestart = causes.includes(breaking('restart')!);
+  const cause = isOfRestart ? ofRestart : basics.includes(failure) ? failure : causes[0];
+  return cause === failure ? undefined : cause?.finding.signature;
+}
+
 function tornFor(failure: Failure, all: readonly Failure[]): string | undefined {
   if (!mayBeTorn(failure.finding, [placeOf(failure)])) return undefined;
   return all.find(({ finding }) => finding.kind === 'torn')?.finding.signature;
@@ -112,7 +141,11 @@ export function withExplanations(
       one.finding !== undefined && !one.finding.crash && placeOf(one) !== API,
   );
   const rows = new Map<PropertyResult, string | undefined>(
-    failures.map((one) => [one, rowFor(one, outcomes) ?? tornFor(one, failures)]),
+    failures.map((one) => [
+      one,
+      basicFor(one, failures) ??
+        (one.finding.breaks ? undefined : (rowFor(one, outcomes) ?? tornFor(one, failures))),
+    ]),
   );
   // A history has shown that such a failure follows from the row, if only in another of its checks.
   for (const { symptomOf, finding } of failures) {
@@ -121,13 +154,16 @@ export function withExplanations(
     if (row && !isWorseThanRead(finding.category))
       for (const one of alike) rows.set(one, rows.get(one) ?? row);
   }
-  const unexplained = failures.filter((one) => !rows.get(one));
+  const unexplained = failures.filter((one) => !rows.get(one) && !one.finding.breaks);
   const searched = [...outcomes].flatMap(([row, { plan }]) => (plan ? signatureOfRow(row) : []));
   return results.map((result) => {
     const { finding } = result;
     if (finding === undefined) return withBlocker(result, failures);
     const explainedBy =
-      rows.get(result) ?? (rows.has(result) ? twinOf(result as Failure, unexplained) : undefined);
+      rows.get(result) ??
+      (unexplained.includes(result as Failure)
+        ? twinOf(result as Failure, unexplained)
+        : undefined);
     // Earlier releases reported such a row only through `requests`, and accepted it by that name.
     const former = failures.filter(
       (one) =>

@@ -59,7 +59,11 @@ function describeKills(step: Tested): string {
 
 export function fullRunNote({ kind }: TargetChoice, profile: ProfileName): string {
   const scripts = situations.filter(
-    (test) => isInProfile(test, profile) && !needsMinutes(test) && !hasTag(test, 'search'),
+    (test) =>
+      isInProfile(test, profile) &&
+      !needsMinutes(test) &&
+      !hasTag(test, 'search') &&
+      !hasTag(test, 'basic'),
   );
   const onOwnClusters = [
     'partitions and pauses',

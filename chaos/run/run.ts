@@ -54,9 +54,13 @@ export async function run(suite: Suite, options: RunOptions): Promise<RunReport>
 function observed(options: RunOptions) {
   const { settings, progress, known, baseline } = options;
   const seen: { store?: TargetReport; replays: Replay[] } = { replays: [] };
+  const announce = announcer(progress.line);
   const session: SessionOptions = {
     ...options,
-    announce: announcer(progress.line),
+    announce: (test, properties) => {
+      const target = seen.store ?? { name: options.build.choice.kind, how: '', memberCount: 0 };
+      announce(test, withKnown({ properties, target, notes: [] }, known ?? [], today()).properties);
+    },
     runsScripts: known === undefined && baseline === undefined,
     settings: {
       ...settings,

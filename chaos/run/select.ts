@@ -9,6 +9,7 @@ import { scenarios } from '../suite';
 import { API } from '../validate/results';
 import {
   allWorkloadNames,
+  basicSituations,
   quickNames,
   quickScenarios,
   quickWork,
@@ -109,6 +110,7 @@ function withQuickRun(suite: Suite, { only = [], step = [], profile, clients }: 
   const named = [...only, ...step];
   const series = { scenarios: [], seconds: 0, amongOthers: { isFirstSlice: true } };
   const steps = [
+    situationsTest(undefined, undefined, basicSituations),
     tableTest(),
     requestsFor(profile, { count: quickWork.sequences }),
     ...quickScenarios(profile, clients).map((scenario) => scenarioTest(scenario, series)),

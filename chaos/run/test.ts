@@ -87,6 +87,8 @@ export interface Session extends SessionOptions {
   /** The job of each test that has only one, and its outcome once it has ended, by name. */
   readonly jobs: Map<string, Job>;
   readonly outcomes: Map<string, Outcome>;
+  /** The conditions that have failed a basic situation. */
+  readonly broken: Set<string>;
 }
 
 export interface Schedule {
@@ -121,7 +123,13 @@ export async function runTests(
       if (!isSerial) progress.line(`${part}: done at ${Math.round(seconds)} s`);
     },
   });
-  const session = { ...options, scheduler, jobs: new Map(), outcomes: new Map() };
+  const session: Session = {
+    ...options,
+    scheduler,
+    jobs: new Map(),
+    outcomes: new Map(),
+    broken: new Set(),
+  };
   const queued = tests.map((test) => ({ test, outcome: test.queue(session) }));
   await scheduler.run();
   return Promise.all(queued.map(async ({ test, outcome }) => tested(test, await outcome())));

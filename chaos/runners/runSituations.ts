@@ -172,6 +172,7 @@ export class SituationJobs {
       // A long test mostly waits, and must not keep the short ones from their turn.
       part: hasTag(test, 'search') ? 'crashes' : needsMinutes(test) ? test.name : 'situations',
       isFirstSlice,
+      isBasic: hasTag(test, 'basic') && !this.history.has(test),
       seconds: test.seconds,
       // A long test that ran again only after all others would leave the machine idle at the end.
       ...(!this.hasTimeLimit && kind === 'fixed' && { priority: test.seconds }),
@@ -180,8 +181,11 @@ export class SituationJobs {
       isAlone: hasTag(test, 'measured') || (this.isInDoubt(test) && !this.isCompared),
       ...(needsFollowUp && { followUpSeconds: FOLLOW_UP_RUNS * test.seconds }),
       isOptional: kind !== 'generated' || this.budget !== undefined,
-      // A search starts long before the fixed tests, so it must not start their budget's clock.
-      budget: kind === 'generated' ? this.budget && { ...this.budget } : this.budget,
+      // These start long before the other tests, so they must not start their budget's clock.
+      budget:
+        kind === 'generated' || hasTag(test, 'basic')
+          ? this.budget && { ...this.budget }
+          : this.budget,
       // A search has its plans held back one by one, and would otherwise wait for itself.
       run: (slot) =>
         kind === 'generated' ? this.runOnce(test, slot) : beside(() => this.runOnce(test, slot)),

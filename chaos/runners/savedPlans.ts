@@ -134,7 +134,9 @@ function optionsOf(plan: Plan): TargetOptions {
 
 function skipReasonOf(plan: Plan, target: Cluster): string | undefined {
   const { members } = plan.cluster;
-  const needsPeers = plan.steps.some((step) => isFault(step) && step.member !== 'all');
+  const needsPeers = plan.steps.some((step) =>
+    isFault(step) ? step.member !== 'all' : 'tests' in step && step.tests === 'several members',
+  );
   if (needsPeers && target.description.memberCount < members)
     return `the test needs ${members} members`;
   const missing = optionsOf(plan).flags!.find(
@@ -208,7 +210,8 @@ async function runSections(
     const result = await run();
     if (result === undefined) break;
     const { failure, stepCount, outage } = result;
-    verdict = verdictWithoutFinding(saved, result);
+    const failed = sectionOf.get(steps[stepCount - 1]!);
+    verdict = verdictWithoutFinding(saved, result, failed);
     verdict &&= withProof(verdict, saved, planned, result, stage);
     if (verdict !== undefined || failure === undefined) break;
     const { outcome, replays } = await confirmIn(failure, run);
@@ -220,7 +223,6 @@ async function runSections(
       );
       break;
     }
-    const failed = sectionOf.get(steps[stepCount - 1]!);
     const finding = withControls(findingOfFailure(saved, failure, failed, stage), { outage });
     const found = { ...result, failure, plan: planAsRun({ cluster, steps }, result) };
     findings.push({
@@ -271,7 +273,7 @@ async function runOn(
   const isKubernetes = hasTag(saved, 'kubernetes');
   const sender = new Sender(
     stage.connect(),
-    prefixFor(isKubernetesProfile),
+    prefixFor(isKubernetesProfile || hasTag(saved, 'basic')),
     0n,
     isKubernetesProfile,
   );
@@ -315,10 +317,18 @@ function isForOtherTests(saved: Saved, failure: Failure): boolean {
   return failure.kind.category === 'api' && labelOf(saved, failure) === undefined;
 }
 
-function verdictWithoutFinding(saved: Saved, result: CaseResult): TestVerdict | undefined {
+function verdictWithoutFinding(
+  saved: Saved,
+  result: CaseResult,
+  section: SectionStep | undefined,
+): TestVerdict | undefined {
   const { failure, unsupported, shortfall, doubt = shortfall, counts } = result;
   if (failure?.crash !== undefined) return undefined;
   if (unsupported !== undefined) throw new Unsupported(unsupported);
+  const isBeside = failure && (!section?.tests || isForOtherTests(saved, failure));
+  // The table and the random requests send such plain requests too, and name their defects better.
+  if (hasTag(saved, 'basic') && isBeside && failure.kind.category === 'api')
+    throw new Unsupported(`a difference from etcd's API ended it: ${observedIn(failure)}`);
   // Such a difference has ended the test. As a finding it joins its cause, and can be accepted.
   if (failure !== undefined && isForOtherTests(saved, failure)) return undefined;
   if (doubt !== undefined) return noVerdict(doubt);
@@ -357,7 +367,8 @@ function findingOfFailure(
   };
   if (crash !== undefined) return crashFinding(crash, name, context);
   const details = { ...context, observed: observedIn(failure), marks: marksOf(failure) };
-  const label = labelOf(saved, failure);
+  const isControl = hasTag(saved, 'basic') && section?.tests === undefined;
+  const label = isControl ? undefined : labelOf(saved, failure);
   if (label === undefined) {
     const { kind, traits = [] } = failure;
     const isShared = kind === findingKinds.hang && context.fault === undefined;
@@ -375,6 +386,7 @@ function findingOfFailure(
     signature,
     ...(title && { title: title + suffix }),
     ...(traits && { traits }),
+    ...(section?.tests && { breaks: section.tests }),
   });
 }
 

@@ -166,11 +166,11 @@ function worseInHistory(
 ): FailVerdict | undefined {
   const { check, violation: found } = checkSingleKeys(stage.recorder.history().operations);
   if (found === undefined) return undefined;
-  const { message, kind = check, culprit } = found;
+  const { message, kind = check, culprit, operations: proof } = found;
   if (own.verdict === 'fail' && rankOf((own.kind ?? situation).category) <= rankOf(kind.category))
     return undefined;
   const step = ({ id }: Operation): boolean => id === (culprit as Operation).id;
-  return violation(message, 'a linearizable history', { kind, step, isShared: true });
+  return violation(message, 'a linearizable history', { kind, step, proof, isShared: true });
 }
 
 /** Returns a crashed member's log, preferring the tail at its exit: later panics may follow. */
@@ -203,7 +203,7 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Si
     sinceMs: kind.category === 'resources' ? undefined : stage.sendTimeOf(mark),
     correct: kind.category === 'access' ? denial : undefined,
   });
-  const lines = [...stage.trace(mark), ...comparisonLines(actual, expected)];
+  const lines = [...stage.trace(mark, failure.proof), ...comparisonLines(actual, expected)];
   return { finding, lines, script, lacksResponse: typeof mark === 'object' && !hasResponse(mark) };
 }
 

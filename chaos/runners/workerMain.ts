@@ -7,7 +7,7 @@ import { situations } from '../suite';
 import { inlineLess } from '../../src/runtime/inlining';
 import { Ground, type GroundOptions } from '../plans/run/ground';
 import type { Counterexample } from '../plans/triage/defects';
-import { observe } from '../plans/triage/replay';
+import { mayGoPast, observe } from '../plans/triage/replay';
 import { holdOthersWith } from '../waits/quiet';
 import { scriptInputs } from '../reproduce/variables';
 import { OutOfTime } from '../stage';
@@ -47,7 +47,7 @@ async function generatedCase(
   const directory = join(task.directory, `task-${id}`);
   const found: Counterexample[] = [];
   const result = await observe(new Ground({ ...task, ...means, directory }), task.plan, {
-    goesPast: ({ symptom }) => task.familiar.includes(symptom),
+    goesPast: (failure) => mayGoPast(task.familiar, failure),
     onOther: (one) => found.push(one),
   }).catch((error: Error) => error);
   await rm(directory, { recursive: true, force: true });

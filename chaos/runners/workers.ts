@@ -14,13 +14,14 @@ import type { Plan } from '../plans/format/plan';
 import { unrunCase, type CaseResult } from '../plans/run/caseResult';
 import type { Ground, GroundOptions } from '../plans/run/ground';
 import type { Counterexample } from '../plans/triage/defects';
-import type { RunCase } from '../plans/triage/triage';
+import type { RunCase } from '../plans/triage/options';
 import { alone } from '../waits/quiet';
 import { scriptInputs } from '../reproduce/variables';
 import { noVerdict, OutOfTime, type RunTestOptions } from '../stage';
 import { withoutUsers, type TargetChoice } from '../targets/makeTarget';
 import { nodeArgs } from '../targets/reaper';
 import type { runSituation, SituationRun } from './situationRun';
+import type { Familiar } from '../plans/triage/replay';
 
 /** What a worker can do, with the part of the options that can be sent to another process. */
 export interface Tasks {
@@ -31,7 +32,7 @@ export interface Tasks {
   };
   readonly case: Pick<GroundOptions, 'directory' | 'isKubernetes' | 'hasOwnKeys' | 'fixedFlags'> & {
     readonly plan: Plan;
-    readonly familiar: readonly string[];
+    readonly familiar: Familiar;
   };
 }
 

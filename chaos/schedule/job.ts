@@ -10,6 +10,8 @@ export interface Job {
   readonly part?: string;
   /** Whether it is in the first slice of its part. Default false. */
   readonly isFirstSlice?: boolean;
+  /** Whether the other jobs wait for it, since they learn from its result. Default false. */
+  readonly isBasic?: boolean;
   /** The usual duration. It affects only the estimate of the time left, and time limits. */
   readonly seconds: number;
   /** Among the jobs of one kind, those with a higher priority start first. Default 0. */

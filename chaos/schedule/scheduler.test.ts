@@ -329,3 +329,14 @@ it('a priority orders the jobs of one kind only', async () => {
   ];
   expect(namesOf(await spansOf(specs, { isSerial: true }))).toEqual(['generated', 'high', 'low']);
 });
+
+it.each([
+  [5, 5],
+  [100, 30],
+])('a basic job of %i s holds back a search for %i s', async (takes, start) => {
+  const spans = await spansOf([
+    { name: 'search', kind: 'generated' },
+    { name: 'basic', isBasic: true, takes },
+  ]);
+  expect(spans.find(({ name }) => name === 'search')!.start).toBeCloseTo(start, 0);
+});

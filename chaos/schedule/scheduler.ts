@@ -215,11 +215,20 @@ export class Scheduler {
     return { all: jobs.length, generated: jobs.filter(counts).length };
   }
 
+  private get awaitsBasics(): boolean {
+    const { deadlineSeconds = Infinity } = this.options;
+    if (this.elapsedSeconds > Math.min(SLICE_SECONDS, shares.basics * deadlineSeconds))
+      return false;
+    return [...this.queue, ...this.running.keys()].some(({ isBasic }) => isBasic);
+  }
+
   /** Returns the first job that could start. One that must be alone lets the others go ahead. */
   private next(jobs: readonly Job[]): Job | undefined {
     if ([...this.running.keys()].some((job) => this.isAlone(job))) return undefined;
+    const { awaitsBasics } = this;
     return jobs.find((job) => {
-      const { after, kind } = job;
+      const { after, kind, isBasic } = job;
+      if (awaitsBasics && !isBasic) return false;
       if (after && (this.queue.includes(after) || this.running.has(after))) return false;
       if (this.isAlone(job) && this.running.size > 0) return false;
       return kind !== 'repeat' || this.fits(job, this.secondsFor(this.queue));

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { diagnose, requireEvidence } from '../../reports';
 import { parsePlan } from '../plans/format/planFile';
+import { LedgerGround } from '../plans/ledger/ledgerGround';
 import { Random } from '../stage/random';
 import { runTest, type MakeCluster, type RunTestOptions } from '../stage';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
@@ -100,6 +101,26 @@ describe('the crash sweep', () => {
     });
     const [found] = await results(crashes, { makeCluster, memberCount: 1, point: 'writes:kill' });
     expect(found!.finding?.signature).toBe('crashes:lost:overwrite');
+  });
+
+  it('joins the plans that a used cluster has run, and replays them as one', async () => {
+    const { signal } = new AbortController();
+    await using ground = new LedgerGround({
+      makeCluster: reference,
+      isKubernetes: false,
+      directory,
+      signal,
+    });
+    const cluster = { members: 1, ledger: { hasChurn: true, hasPast: true } };
+    const steps = [
+      { f: 'activity', name: 'compaction' },
+      { f: 'activity', name: 'writes', fault: { f: 'kill' } },
+    ] as const;
+    await ground.run({ cluster, steps: [steps[0]] }, { mayReuse: true });
+    const second = await ground.run({ cluster, steps: [steps[1]] }, { mayReuse: true });
+    expect(second.stepsOnCluster).toMatchObject(steps);
+    const { failure, doubt, stepCount } = await ground.run({ cluster, steps }, {});
+    expect([failure, doubt, stepCount]).toEqual([undefined, undefined, 2]);
   });
 
   const neverSyncs = {

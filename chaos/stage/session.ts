@@ -22,7 +22,7 @@ import { MemberCrash, Undecided, Unsupported } from './errors';
 import { disablingCrash } from './liveness';
 import { Recordings } from './recordings';
 import { RequestLog } from './requestLog';
-import { traceOf, describeSent, type TraceStep, type StepMark } from './trace';
+import { traceOf, describeSent, type TraceOptions, type TraceStep, type StepMark } from './trace';
 import type { WrittenState } from './writtenState';
 import type { WireTap } from '../../src/client/wireTap';
 
@@ -331,9 +331,10 @@ export class Session {
   }
 
   /** Like `story`, but as steps. */
-  trace(mark?: StepMark): readonly TraceLine[] {
+  trace(mark?: StepMark, proof?: TraceOptions['proof']): readonly TraceLine[] {
     const history = this.recorder.history();
     return traceOf(history, this.actions, {
+      proof,
       from: this.traceStart,
       namesMembers: this.names.length > 1,
       marked: this.findMarkedStep(mark, history.operations),

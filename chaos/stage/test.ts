@@ -19,6 +19,8 @@ export type Tag =
   | 'kubernetes'
   /** The test generates many attempts, so it starts before the scripts. */
   | 'search'
+  /** The test checks what nearly all others rely on, so it runs before them. */
+  | 'basic'
   /** The test works with any number of members, so `--members` applies to it. */
   | 'anySize'
   /** The test checks permissions, with users and roles that it creates itself. */
@@ -54,7 +56,7 @@ export interface ExploreWork {
   readonly cases: number;
   /** Whether there is time for more. Default: until the test's time is up. */
   readonly hasTime: () => boolean;
-  /** Options that are known to get wrong responses, and would end many cases. Default none. */
+  /** The conditions that are known to fail, and would end many cases. Default none. */
   readonly flaws: readonly string[];
 }
 
@@ -65,6 +67,8 @@ export interface EarlierDefects {
   readonly accepted?: readonly string[] | undefined;
   /** Whether no case is derived from these plans, or from the saved ones. Default false. */
   readonly isBlind?: boolean | undefined;
+  /** Whether no later run will get these plans as this one has shrunk them. Default false. */
+  readonly isReadOnly?: boolean | undefined;
   /** The build that is asked about each failure. Default none. */
   readonly otherBuild?: ComparedBuild | undefined;
   readonly onReplays?: (replays: readonly Replay[]) => void;

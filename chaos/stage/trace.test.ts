@@ -107,3 +107,11 @@ it('a trace always shows the offending step, even among many similar or later st
   ]);
   expect(lines.at(-1)).toContain('step 199');
 });
+
+it('a trace keeps the deletion of a range that has the key of the offending read', () => {
+  const script = new Script();
+  for (let i = 10; i < 90; i++) script.send(op.delete(`k${i}`, { end: `k${i + 1}` }))();
+  script.send(op.range('k50a'))();
+  script.markedIndex = -1;
+  expect(script.trace.filter((line) => line.includes('"k51"'))).toHaveLength(1);
+});

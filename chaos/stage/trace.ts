@@ -10,7 +10,13 @@ import type { TraceLine } from '../../reports';
 import { addTo } from '../../src/basics/lists';
 import { counted, shortened } from '../../src/basics/words';
 import type { RequestOutcome } from '../../src/client';
-import { covers, type FaultRecord, type History, type Operation } from '../../src/history';
+import {
+  covers,
+  executedBy,
+  type FaultRecord,
+  type History,
+  type Operation,
+} from '../../src/history';
 
 export interface TraceStep {
   /** Start time, in nanoseconds since the test's cluster started. */
@@ -46,6 +52,8 @@ export interface TraceOptions {
   readonly namesMembers: boolean;
   /** The offending step. It is always shown, with a mark. */
   readonly marked?: Operation | undefined;
+  /** What else the violation needs: these requests, or all notes of the test. Default nothing. */
+  readonly proof?: readonly Operation[] | 'notes' | undefined;
 }
 
 const LINES_MAX = 40;
@@ -58,9 +66,12 @@ const SIMILAR_MAX = 12;
 export function traceOf(
   { operations, faults }: Pick<History, 'operations' | 'faults'>,
   actions: readonly TraceStep[],
-  { from, namesMembers, marked }: TraceOptions,
+  { from, namesMembers, marked, proof = [] }: TraceOptions,
 ): readonly TraceLine[] {
-  const needed = dependenciesOf(marked, operations);
+  const isInProof = ({ id }: Operation): boolean =>
+    proof !== 'notes' && proof.some((one) => one.id === id);
+  const needed = new Set([...dependenciesOf(marked, operations), ...operations.filter(isInProof)]);
+  const notes = actions.map((action) => ({ ...action, isNeeded: proof === 'notes' }));
   const requests = operations
     .filter((step) => step === marked || needed.has(step) || step.call >= from)
     .map((step) => ({
@@ -68,7 +79,7 @@ export function traceOf(
       isMarked: step === marked,
       isNeeded: needed.has(step),
     }));
-  const otherSteps = [...faults.flatMap(faultSteps), ...actions].filter(({ time }) => time >= from);
+  const otherSteps = [...faults.flatMap(faultSteps), ...notes].filter(({ time }) => time >= from);
   const steps = foldSimilarSteps([...requests, ...otherSteps].sort((a, b) => a.time - b.time));
   // What is furthest from the offending step, or else from the end, is left out first.
   const centre = steps.findIndex(({ isMarked }, i) => isMarked || i === steps.length - 1);
@@ -162,6 +173,12 @@ function valuesOf(name: string, data: unknown): readonly unknown[] {
   );
 }
 
+function deletesRangeWith(operation: Operation, key: string): boolean {
+  return executedBy(operation).some(
+    (part) => part.f === 'delete' && covers({ key: part.key, end: part.value.end }, key),
+  );
+}
+
 /**
  * Returns the last write of each key that a request covers, the writes whose revisions it names or
  * returned, the last request of each kind for its leases, and every administrative change.
@@ -190,7 +207,8 @@ function dependenciesOf(
         .map(String)
         .filter((id) => id !== '0' && leases.includes(id)),
       ...revisions.filter((revision) => revision === one.rev).map(String),
-      ...(one.f === 'compact' ? [''] : []),
+      ...keys.map(String).filter((own) => deletesRangeWith(one, own)),
+      ...(one.f === 'compact' || one.f === 'defragment' ? [''] : []),
       ...(/^(?:Auth|Cluster|Maintenance)\./.test(one.f) ? [JSON.stringify(one.input)] : []),
     ];
     for (const name of subjects.map((subject) => `${one.f} ${subject}`))

@@ -3,10 +3,13 @@ import type { Finding, FindingKind } from '../../models';
 import type { TraceLine } from '../../reports';
 import type { Script } from '../../reports/runReport';
 import type { StepMark } from './trace';
+import type { Operation } from '../../src/history';
 
 export interface FailDetails {
   /** The request, watch or action that was wrong. Without one, the finding names no step. */
   readonly step?: StepMark | undefined;
+  /** The other requests that the trace must show. Default: those that `step` depends on. */
+  readonly proof?: readonly Operation[];
   /** The kind of defect that this failure proves, if it differs from the test's default kind. */
   readonly kind?: FindingKind;
   /** Headline for this failure, if it should be more exact than the default. */

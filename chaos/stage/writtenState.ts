@@ -24,6 +24,8 @@ export type Read = <Request extends EtcdRequest>(
 export interface Mismatch {
   readonly actual: string;
   readonly expected: string;
+  /** Whether the member has a key that was deleted. Default false. */
+  readonly isComeback?: boolean;
 }
 
 const changes: readonly string[] = ['put', 'delete', 'txn', 'leaseGrant', 'leaseRevoke'];
@@ -78,7 +80,7 @@ export class WrittenState {
       if (put.mod > settled) continue;
       const kv = stored.get(put.key);
       const expected = this.expectedInstead(kv, put, settled, doubtful);
-      if (expected) return { actual: kv ? describeKv(kv) : `no key "${put.key}"`, expected };
+      if (expected) return { actual: kv ? describeKv(kv) : `no key "${put.key}"`, ...expected };
     }
     return undefined;
   }
@@ -104,19 +106,22 @@ export class WrittenState {
     put: EtcdKeyValue,
     settled: number,
     doubtful: readonly EtcdRequest[],
-  ): string | undefined {
+  ): Omit<Mismatch, 'actual'> | undefined {
     const isRewritten = doubtful.some((one) => one.f === 'put' && one.key === put.key);
     if (isRewritten && kv && kv.mod > put.mod) return undefined;
     const removal = this.removals.find(
       ({ request, revision }) =>
         revision >= put.mod && revision <= settled && removes(request, put),
     );
-    if (removal) return kv && `no such key, since it was deleted at revision ${removal.revision}`;
+    if (removal) {
+      const expected = `no such key, since it was deleted at revision ${removal.revision}`;
+      return kv && { expected, isComeback: true };
+    }
     const mayExpire = put.lease !== undefined && !this.isLasting(put.lease);
     const isRight = kv
       ? kv.mod === put.mod && kv.value === put.value && kv.lease === put.lease
       : mayExpire || doubtful.some((one) => removes(one, put));
-    return isRight ? undefined : describeKv(put);
+    return isRight ? undefined : { expected: describeKv(put) };
   }
 
   private isLasting(lease: string): boolean {

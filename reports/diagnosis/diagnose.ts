@@ -60,7 +60,7 @@ const FATAL_MESSAGE_MAX = 80;
 const REQUEST_LENGTH_MAX = 100;
 const sharedKinds = Object.keys(findingKinds);
 
-/** Sorts known and intended failures last, the others by severity, losses and lasting crashes. */
+/** Sorts basic failures first, known and intended ones last, and the others by their harm. */
 function byRank(a: CheckFailure, b: CheckFailure): number {
   const lostWrites = ({ finding }: CheckFailure): number => finding.counts?.['lost'] ?? 0;
   const isIntended = (one: CheckFailure): number =>
@@ -70,6 +70,7 @@ function byRank(a: CheckFailure, b: CheckFailure): number {
   return (
     Number(a.property.known !== undefined) - Number(b.property.known !== undefined) ||
     isIntended(a) - isIntended(b) ||
+    Number('breaks' in b.finding) - Number('breaks' in a.finding) ||
     bySeverity(a.finding, b.finding) ||
     lostWrites(b) - lostWrites(a) ||
     persists(b) - persists(a)

@@ -93,6 +93,7 @@ function leaderOf(group: readonly RootCause[]): RootCause {
   const worst = plain.filter(({ harm }) => harm === plain[0]!.harm);
   // A shrunk plan comes with a script, and a row says more than a long plan does.
   return (
+    plain.find(({ finding }) => finding.breaks) ??
     worst.find((one) => stepCountOf(one) <= SHORT_STEPS_MAX) ??
     worst.find(({ finding }) => !finding.explainedBy) ??
     worst[0] ??

@@ -30,7 +30,11 @@ export const earlierFlag = {
 } satisfies Flags;
 
 interface Sources {
-  readonly known?: { readonly path: string; readonly entries: readonly KnownFailure[] };
+  readonly known?: {
+    readonly path: string;
+    readonly entries: readonly KnownFailure[];
+    readonly isUpdated?: boolean;
+  };
   readonly earlier?: string;
   readonly blind?: boolean;
 }
@@ -53,6 +57,7 @@ export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefec
     plans: [...accepted, ...seen],
     accepted: current.flatMap(({ finding }) => finding ?? []),
     isBlind: blind,
+    isReadOnly: earlier === undefined && !known?.isUpdated,
   };
 }
 

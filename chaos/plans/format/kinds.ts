@@ -1,6 +1,12 @@
 /** The kinds of finding that only plans have. `models/findingKinds.ts` has the general ones. */
 import type { FindingKind } from '../../../models';
 
+/** The words for a loss of which only deletions are proven. It keeps its kind and its names. */
+export const comeback = {
+  failureTitle: 'Deleted data came back',
+  effect: 'Clients see data again whose deletion the store had acknowledged.',
+};
+
 export const kinds = {
   unauthorized: {
     kind: 'unauthorized',

@@ -94,6 +94,8 @@ const delivery = {
   times: few,
   /** The outcome, where the model allows both or is off. `either` allows any rejection. */
   expect: oneOf('served', 'rejected', 'either'),
+  /** Whether the plan keeps its verdict if the store rejects the request, or lacks it. */
+  isOptional: flag,
 };
 /** `atOnce` says how many repetitions of a put are sent together. Default 1. */
 const putDelivery = { ...delivery, atOnce: few };
@@ -134,8 +136,11 @@ const clusterSteps = {
   close: record({}, { stream: text }),
   /** Waits until a key exists. With `isGone`, the key must disappear. */
   until: record({ key: text }, { isGone: flag }),
-  /** Labels later failures in a situation. The Kubernetes profile omits it if `needsFullApi`. */
-  section: record({}, { ...label, needsFullApi: flag }),
+  /**
+   * Labels later failures in a situation. The Kubernetes profile omits it if `needsFullApi`. In a
+   * basic situation, it `tests` a condition, which most cases avoid after a failure.
+   */
+  section: record({}, { ...label, needsFullApi: flag, tests: text }),
   /** Kills all members, and makes a new cluster from the data of this one. */
   force: record({ members: someMembers(1) }),
   /** Like `force`, but from a backup of the first. It skips and compacts `bump` revisions. */

@@ -194,10 +194,10 @@ const situation = record(
     effect: text,
     /** Unused. The plans of earlier releases have it. */
     isSentByKubernetes: flag,
-    tags: listOf(oneOf('kubernetes', 'permissions')),
+    tags: listOf(oneOf('kubernetes', 'permissions', 'basic')),
     runs: few,
     symptoms,
-    evidence: listOf(oneOf('events', 'notifications', 'denied')),
+    evidence: listOf(oneOf('events', 'notifications', 'denied', 'keys')),
     event: oneOf('fragmented', 'leaderless', 'behind'),
     ...each(['checksLeaks', 'hasProxyVariant', 'mayCompact'], flag),
   },

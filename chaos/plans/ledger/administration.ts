@@ -8,6 +8,7 @@ import { AuthService } from '../../../src/api';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../../src/client';
 import { mapOutcome } from '../../../src/client/outcome';
 import type { Testbed } from './testbed';
+import { comeback } from '../format/kinds';
 
 type Send<T> = (client: EtcdClient, options: RequestOptions) => Promise<RequestOutcome<T>>;
 
@@ -92,7 +93,9 @@ export async function administer(
     const observed =
       `of the new ${what}, ${testbed.stage.names[at]} lists ${actual}, ` +
       `but the requests leave ${possible.join(', or else ')}`;
-    const finding = findingOf(findingKinds.lost, { observed, signature: `lost:${what}` });
+    const lacksNothing = possible.some((one) => one === 'none' || actual.includes(one));
+    const kind = { ...findingKinds.lost, ...(lacksNothing && comeback) };
+    const finding = findingOf(kind, { observed, signature: `lost:${what}` });
     return { finding, lines: [observed] };
   });
   for (const [i, name] of names.slice(1).entries()) {

@@ -32,3 +32,14 @@ it.each([
     expect((await chain.check('m1', read))?.finding.signature).toBe(signature);
   },
 );
+
+it.each([
+  ['Deleted data came back', 4, [leased], []],
+  ['Acknowledged writes were lost', 3, [], [LEASE]],
+])('a chain reports "%s"', async (title, count, kvs, leases) => {
+  const send = () => Promise.resolve({ type: 'ok' });
+  const chain = new Chain({ send } as unknown as EtcdClient, new Random('churn'), 0);
+  for (const request of requests.slice(0, count)) await chain.send(0, request);
+  const read = (() => Promise.resolve({ kvs, leases })) as unknown as Read;
+  expect((await chain.check('m1', read))?.finding.title).toBe(title);
+});

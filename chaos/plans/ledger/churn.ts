@@ -12,6 +12,7 @@ import { leavesOf, op, type EtcdKeyValue, type EtcdRequest } from '../../../src/
 import type { Random } from '../../stage/random';
 import type { ProvenFinding } from '../../stage';
 import type { Read } from '../../stage/writtenState';
+import { comeback } from '../format/kinds';
 
 const KEYS = 6;
 /** From a part of a page to several pages. */
@@ -110,6 +111,10 @@ export class Chain {
       ? `${member} ${hasLease ? 'has the revoked' : 'lacks the granted'} lease ${lease}`
       : `${member} has ${actual}, but the requests leave ${expected.join(', or else ')}`;
     const signature = `lost:${hasKeys ? 'lease' : 'overwrite'}`;
-    return { finding: findingOf(findingKinds.lost, { observed, signature }), lines: [observed] };
+    const lacksNothing = possible.some(({ entries }) =>
+      entries.every((entry) => actual.includes(describeEntries([entry]))),
+    );
+    const kind = { ...findingKinds.lost, ...((hasKeys ? hasLease : lacksNothing) && comeback) };
+    return { finding: findingOf(kind, { observed, signature }), lines: [observed] };
   }
 }

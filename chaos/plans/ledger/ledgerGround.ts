@@ -29,6 +29,8 @@ import { Testbed } from './testbed';
 interface Bed extends AsyncDisposable {
   readonly stage: Stage;
   testbed?: Testbed;
+  /** The steps of the plans that it has passed. */
+  past?: readonly Step[];
   /** Whether its logs are kept. */
   hasFailed?: boolean;
 }
@@ -46,9 +48,14 @@ export interface LedgerOptions {
 export interface ClusterUse {
   /** Whether the plan may share a cluster with others, if its steps allow it. Default false. */
   readonly mayReuse?: boolean;
+  /** Whether a run has a verdict although its fault was not injected. Default: `mayReuse`. */
+  readonly mayMissFault?: boolean;
   /** Where to keep the logs of the members if the case fails. Default: they are removed. */
   readonly logDirectory?: string;
 }
+
+/** A failure may need all steps that its cluster has run, so each replay may take that long. */
+const PAST_STEPS_MAX = 40;
 
 export class LedgerGround implements AsyncDisposable {
   private readonly pool = new Pool<Bed>();
@@ -61,7 +68,8 @@ export class LedgerGround implements AsyncDisposable {
     return this.pool.give(options, { stage, [Symbol.asyncDispose]: () => stage.close() });
   }
 
-  async run(plan: Plan, { mayReuse, logDirectory }: ClusterUse): Promise<CaseResult> {
+  async run(plan: Plan, use: ClusterUse): Promise<CaseResult> {
+    const { mayReuse, mayMissFault = mayReuse, logDirectory } = use;
     const { signal, isKubernetes } = this.options;
     const key = sweepOptions(sweepOf(plan), plan.cluster);
     const used = mayReuse ? this.pool.take(key) : undefined;
@@ -81,11 +89,21 @@ export class LedgerGround implements AsyncDisposable {
       signal.throwIfAborted();
       bed.hasFailed = result.failure !== undefined;
       if (bed.hasFailed && logDirectory) await keepLogs(bed.stage.cluster, logDirectory);
-      isFit = mayReuse === true && !bed.hasFailed && !testbed.isWornOut;
+      const stepsOnCluster = bed.past && [...bed.past, ...result.steps!];
+      // Only a step of another kind separates the faults of messages in two plans.
+      const end = sweepOf(plan) === 'messages' ? [{ f: 'recover' } as const] : [];
+      bed.past = [...(stepsOnCluster ?? result.steps!), ...end];
+      const isWornOut = testbed.isWornOut || bed.past.length > PAST_STEPS_MAX;
+      isFit = mayReuse === true && !bed.hasFailed && !isWornOut;
       // A sweep counts the faults that it injected, but a replay needs its own to prove anything.
-      const isIdle = !mayReuse && !bed.hasFailed && result.ledger?.fault === undefined;
+      const isIdle = !mayMissFault && !bed.hasFailed && result.ledger?.fault === undefined;
       const hasMissed = isIdle && plan.steps.some((step) => 'fault' in step);
-      return { ...basics, ...result, ...(hasMissed && { doubt: 'the fault was not injected' }) };
+      return {
+        ...basics,
+        ...result,
+        stepsOnCluster,
+        ...(hasMissed && { doubt: 'the fault was not injected' }),
+      };
     } catch (error) {
       if (signal.aborted || isInternalError(error)) throw error;
       const doubt = (error as Error).message.split('\n', 1)[0]!;
@@ -149,10 +167,15 @@ async function runOn(
     stage.note(`the cluster has passed ${counted(ledger.rounds.length - 2, 'other plan')}`);
   const countBefore = ledger.acknowledgedCount;
   const hasChurn = wantsChurn && !testbed.isForKubernetes ? await testbed.enableChurn() : undefined;
-  if (hasPast && hasChurn) await testbed.extendPast();
   const steps: Step[] = [];
   let outcome: StepOutcome = { defect: undefined };
   while (steps.length < plan.steps.length && outcome.defect === undefined) {
+    // Each attempt begins as a plan does, so that a list of plans can be run as one.
+    if (steps.length === 0 || plan.steps[steps.length]!.f !== 'recover') {
+      if (steps.length > 0) ledger.beginRound();
+      if (hasPast && hasChurn) await testbed.extendPast();
+      outcome = { ...outcome, lostPower: false };
+    }
     const [next, ran] = await runNext(testbed, plan.steps.slice(steps.length), model);
     // A defect may show only in a step after its fault.
     outcome = { ...outcome, ...next };
@@ -224,7 +247,7 @@ function failureOf(
     ...(finding.crash && { crash: finding.crash }),
     proven: {
       finding: located,
-      lines: [cluster, ...stage.trace(), ...lines],
+      lines: [cluster, ...stage.trace(undefined, 'notes'), ...lines],
       check: sweepChecks[sweepOf(plan)],
     },
   };

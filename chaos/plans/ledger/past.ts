@@ -8,6 +8,7 @@ import { op } from '../../../src/history';
 import type { Random } from '../../stage/random';
 import type { ProvenFinding } from '../../stage';
 import { WrittenState, type Read } from '../../stage/writtenState';
+import { comeback } from '../format/kinds';
 
 const range = { key: '/registry/past/', end: '/registry/past0' };
 const keys = Array.from({ length: 60 }, (_, i) => range.key + i);
@@ -53,7 +54,8 @@ export class Past {
     const mismatch = await this.written.wrongKey(read, range);
     if (mismatch === undefined) return undefined;
     const observed = `${member} has ${mismatch.actual}; expected: ${mismatch.expected}`;
-    const finding = findingOf(findingKinds.lost, { observed, signature: 'lost:overwrite' });
+    const kind = { ...findingKinds.lost, ...(mismatch.isComeback && comeback) };
+    const finding = findingOf(kind, { observed, signature: 'lost:overwrite' });
     return { finding, lines: [observed] };
   }
 }

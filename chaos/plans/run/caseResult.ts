@@ -31,6 +31,8 @@ export interface CaseResult {
   readonly lost?: ReadonlySet<string>;
   /** Whether the cluster had run another plan before. Default false. */
   readonly isReused?: boolean;
+  /** If so, the steps that do to a new cluster all that was done to this one. */
+  readonly stepsOnCluster?: readonly Step[] | undefined;
   /** What a sweep learns from the run, if the plan has a ledger. */
   readonly ledger?: LedgerOutcome;
   /** The phase in which the case ended. */

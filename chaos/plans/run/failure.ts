@@ -25,6 +25,8 @@ export interface Failure {
   readonly isTimeout?: boolean;
   /** Whether the options of the failing request tell this defect from others. Default false. */
   readonly dependsOnRequest?: boolean;
+  /** Whether the model cannot follow the store after it. Default false. */
+  readonly leavesWrongState?: boolean;
   /** What should have made the store reject a request that it served. */
   readonly ignored?: RejectionGround;
   readonly crash?: Crash;

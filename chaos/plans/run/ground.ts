@@ -13,7 +13,8 @@ import { limitsOf, SECRET_FILE } from '../format/flags';
 import type { Plan } from '../format/plan';
 import { describeCluster, featuresOfCluster } from '../format/traits';
 import { LedgerGround, type ClusterUse, type LedgerOptions } from '../ledger/ledgerGround';
-import { keepLogs, noCounts, type CaseResult } from './caseResult';
+import { keepLogs, noCounts, planAsRun, type CaseResult } from './caseResult';
+import { ClusterPast } from './clusterPast';
 import { failureOfPanic } from './failure';
 import { allowsReuse, clusterOptionsFor, transferMsOf } from './needs';
 import { Pool } from './pool';
@@ -54,6 +55,7 @@ export function prefixFor(isKubernetes: boolean): string {
 
 interface OwnCluster extends AsyncDisposable {
   readonly cluster: RunningCluster;
+  readonly past: ClusterPast;
 }
 
 export class Ground implements AsyncDisposable {
@@ -111,7 +113,7 @@ export class Ground implements AsyncDisposable {
       await cluster[Symbol.asyncDispose]();
       await rm(directory, { recursive: true, force: true });
     };
-    return { cluster, [Symbol.asyncDispose]: remove };
+    return { cluster, past: new ClusterPast(), [Symbol.asyncDispose]: remove };
   }
 
   private async runOnNew(plan: Plan, options: RunOptions, directory: string): Promise<CaseResult> {
@@ -138,10 +140,17 @@ export class Ground implements AsyncDisposable {
     const own = used ?? (await this.start(plan, directory));
     let isFit = false;
     try {
-      const result = await this.runOn(own.cluster, plan, options, prefix);
+      let stepsOnCluster: CaseResult['stepsOnCluster'];
+      const runner: typeof runCase = async (_, scene, settings) => {
+        const ran = await (options.runner ?? runCase)(plan, scene, settings);
+        stepsOnCluster = own.past.add(planAsRun(plan, ran).steps, scene.sender.namespace);
+        return ran;
+      };
+      const result = await this.runOn(own.cluster, plan, { ...options, runner }, prefix);
       const isHarmless = result.failure === undefined || result.failure.reply !== undefined;
-      isFit = isHarmless && result.doubt === undefined && (await revokeLeases(own.cluster, result));
-      return { ...result, isReused: used !== undefined };
+      const isUsable = isHarmless && result.doubt === undefined && !own.past.isTooLong;
+      isFit = isUsable && (await revokeLeases(own, result));
+      return { ...result, isReused: used !== undefined, ...(used && { stepsOnCluster }) };
     } finally {
       await (isFit ? this.pool.give(key, own) : own[Symbol.asyncDispose]());
     }
@@ -198,13 +207,16 @@ function failedStart({ cluster }: Plan, error: Error, logDirectory: string): Cas
 }
 
 /** Returns whether no lease is left, whose expiry would disturb a later case. */
-async function revokeLeases(cluster: RunningCluster, { used }: CaseResult): Promise<boolean> {
+async function revokeLeases({ cluster, past }: OwnCluster, { used }: CaseResult): Promise<boolean> {
   const client = clientOf(cluster);
   try {
     const list = await client.send({ f: 'leaseLeases', value: {} });
     if (list.type !== 'ok') return hasResponse(list) && !used.has('leases');
-    const revoke = (lease: string) => client.send({ f: 'leaseRevoke', value: { lease } });
-    return (await Promise.all(list.value.leases.map(revoke))).every(hasResponse);
+    const revocations = list.value.leases.map(
+      (lease) => ({ f: 'leaseRevoke', value: { lease } }) as const,
+    );
+    past.steps.push(...revocations);
+    return (await Promise.all(revocations.map((one) => client.send(one)))).every(hasResponse);
   } finally {
     client.close();
   }

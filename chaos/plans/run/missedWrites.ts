@@ -21,6 +21,7 @@ import type { Members } from './members';
 import type { Model } from './model';
 import { describeReply, objectOf } from './responses';
 import type { Scene } from './scene';
+import { comeback } from '../format/kinds';
 
 /** How long a member may take to catch up. */
 export const CATCH_UP_MS = 2_000;
@@ -58,13 +59,19 @@ export async function assertNoWriteMissing(
   const { limits } = model.options;
   const { toStore } = scene.sender.namespace;
   const failure = {
-    kind: findingKinds.missing,
+    kind: kindOfLoss(model.states[0]!.kv.current, (reply.value as RangeOutput).kvs),
     symptom: 'missing-writes',
     expected: `the keys at revision ${model.states[0]!.kv.revision}`,
     actual: `${scene.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
   } as const;
   const { value } = outcomesOf(model.states[0]!, { request: allKeys, user: ROOT_ROLE }, limits)[0]!;
   throw new CaseFailure(failure, sinceMs, value && correctOutput(value, toStore), untilMs);
+}
+
+function kindOfLoss(due: readonly EtcdKeyValue[], read: readonly EtcdKeyValue[]): FindingKind {
+  const lacksNothing = due.every(({ key, value }) => valueIn(read, key) === value);
+  const isComeback = lacksNothing && read.length > due.length;
+  return isComeback ? { ...findingKinds.missing, ...comeback } : findingKinds.missing;
 }
 
 function mayDelete(request: Request): boolean {
@@ -96,7 +103,10 @@ export async function kindOfMissedWrites(
     return true;
   };
   const problemOf = async () => ((await showsAll(op.range)) ? undefined : 'missing');
-  if (await scene.problemAfterWait(problemOf, CATCH_UP_MS)) return findingKinds.missing;
+  if (await scene.problemAfterWait(problemOf, CATCH_UP_MS)) {
+    const due = kv.current.filter(({ key }) => outdated.includes(key));
+    return kindOfLoss(due, (reply.value as RangeOutput).kvs);
+  }
   return (await showsAll(() => sent)) ? findingKinds.stale : undefined;
 }
 

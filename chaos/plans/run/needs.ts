@@ -3,8 +3,10 @@ import { sum } from '../../../src/basics/lists';
 import { MIB } from '../../../src/basics/sizes';
 import type { TargetOptions } from '../../targets/makeTarget';
 import type { FeatureName } from '../draw/features';
-import type { Plan, Step } from '../format/plan';
+import type { Plan, RequestStep, Step } from '../format/plan';
 import { featuresOfStep } from '../format/traits';
+import { blockingRpcs } from '../calls/rpcs';
+import type { Limits } from '../format/flags';
 
 const TRANSFER_MS_PER_MIB = 5_000;
 
@@ -53,4 +55,10 @@ export function allowsReuse({ cluster, steps }: Plan): boolean {
     confinedRequests.includes(step.f) &&
     Object.keys(step).every((field) => plainFields.includes(field));
   return Object.keys(cluster).length === 1 && steps.every(isConfined);
+}
+
+/** A lock waits for its holder, and a physical compaction lasts as long as the flags make it. */
+export function mayTakeLong(step: RequestStep, { compactsSlowly }: Limits): boolean {
+  const name = step.f === 'call' ? step.rpc : step.f;
+  return blockingRpcs.includes(name) || (name === 'compact' && compactsSlowly);
 }

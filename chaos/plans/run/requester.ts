@@ -3,8 +3,6 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { counted } from '../../../src/basics/words';
 import type { OutputOf } from '../../../src/history';
 import { MachineBusy, ResponsiveTime } from '../../waits/clock';
-import { blockingRpcs } from '../calls/rpcs';
-import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
 import {
   FILLED_KEY,
@@ -23,6 +21,7 @@ import { CaseFailure, type KnownFailures } from './failure';
 import { waitForKey } from './keyWait';
 import type { Members } from './members';
 import type { Model, Suspicion } from './model';
+import { mayTakeLong } from './needs';
 import {
   assertExpected,
   correctOf,
@@ -99,7 +98,10 @@ export class Requester {
       if (members.serving.length === 0) await members.recover();
       this.created.add(name);
       for (const request of requests)
-        await this.sendAlone({ step: request, member: members.serving[0]! });
+        await this.sendAlone({
+          step: { ...request, ...(step.isOptional && { isOptional: true }) },
+          member: members.serving[0]!,
+        });
     }
     return { step, member };
   }
@@ -194,7 +196,8 @@ export class Requester {
       wasBusy = sent.wasBusy;
       const hasResult = !isDue || isAnswer(actual) || 'isUnsupported' in actual;
       await this.check([sent], isQuiet && hasResult);
-      if ('isUnsupported' in actual && !isQuiet) this.unsupported ??= `${step.f}: ${actual.error}`;
+      if ('isUnsupported' in actual && !isQuiet && !step.isOptional)
+        this.unsupported ??= `${step.f}: ${actual.error}`;
       if (hasResult) assertExpected(step, { ...sent, reply: actual });
       // A request that has crashed its member must end the case, before the next one is blamed.
       if (
@@ -332,7 +335,8 @@ export class Requester {
     // A member that is behind, or that others change meanwhile, judges by an outdated state.
     else if (!isCalm && (isAnsweredLocally(request) || isDenial))
       reply = { type: 'void', error: '' };
-    if (step.expect === 'either' && actual.type === 'rejected') reply = { type: 'void', error: '' };
+    if ((step.expect === 'either' || step.isOptional) && actual.type === 'rejected')
+      reply = { type: 'void', error: '' };
     // A store may accept a TTL that etcd rejects. That lease must then outlast the case.
     if (step.expect === 'either' && request.f === 'leaseGrant' && reply.type === 'served') {
       const ttlSeconds = Math.min(request.value.ttlSeconds, TTL_SECONDS_MAX);
@@ -381,8 +385,12 @@ export class Requester {
     const { step, request, reply, startMs } = blamed;
     const member = { index: blamed.member, name: this.scene.names[blamed.member]! };
     const line = this.lineOf.get(blamed) ?? this.print(blamed);
+    const wrong = failureOfMismatch(mismatch, model);
+    // After a wrong response to a read, the state is still known.
+    const isOfRequest = wrong.dependsOnRequest === true || isSelfExplaining(wrong.symptom);
     const failure = {
-      ...failureOfMismatch(mismatch, model),
+      ...wrong,
+      leavesWrongState: mismatch !== latest || all.length > 1 || mayWrite(request) || !isOfRequest,
       step,
       sent: request,
       member,
@@ -399,9 +407,7 @@ export class Requester {
     const isUndisturbed = all.length === 1 && !('fault' in step);
     if (isUndisturbed && !isSelfExplaining(failure.symptom))
       await this.known.assertNoWorseCause(ending);
-    // After a wrong response to a read, the state is still known.
-    const isOfRequest = failure.dependsOnRequest === true || isSelfExplaining(failure.symptom);
-    if (all.length > 1 || mayWrite(request) || !isOfRequest) model.isOn = false;
+    if (failure.leavesWrongState) model.isOn = false;
     this.hasWrongState ||= !model.isOn;
   }
 
@@ -437,10 +443,4 @@ export class Requester {
     const end = cancelMs === undefined ? '' : `, cancelled after ${cancelMs} ms`;
     return `${this.scene.names[member]}${sender}${via ? `, via ${via}` : ''}${end}`;
   }
-}
-
-/** A lock waits for its holder, and a physical compaction lasts as long as the flags make it. */
-function mayTakeLong(step: RequestStep, { compactsSlowly }: Limits): boolean {
-  const name = step.f === 'call' ? step.rpc : step.f;
-  return blockingRpcs.includes(name) || (name === 'compact' && compactsSlowly);
 }

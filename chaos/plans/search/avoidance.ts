@@ -7,6 +7,7 @@ import { traitsOfStep } from '../format/traits';
 import { conditionsOfStep } from '../triage/conditions';
 import type { Result } from '../triage/investigation';
 import { alwaysFails } from '../triage/rates';
+import { onFewerMembers } from '../shrink/shrinkPlan';
 
 /** These symptoms would recur in many requests, whose other fields must still be compared. */
 const commonSymptoms: readonly Symptom[] = [
@@ -55,4 +56,14 @@ export function avoiding(defects: readonly Result[], plan: Plan): Plan {
 /** Removes the steps that meet one of these conditions. */
 export function withoutFlaws(flaws: readonly string[], steps: Plan['steps']): Plan['steps'] {
   return steps.filter((step) => !flaws.some((one) => conditionsOfStep(step).includes(one)));
+}
+
+/** Also moves the plan to the smallest of these sizes, if replication is among the flaws. */
+export function planWithoutFlaws(
+  flaws: readonly string[],
+  sizes: readonly number[],
+  plan: Plan,
+): Plan {
+  const [own = plan] = flaws.includes('several members') ? onFewerMembers(plan, sizes) : [];
+  return { ...own, steps: withoutFlaws(flaws, own.steps) };
 }

@@ -10,7 +10,7 @@ import { survey } from '../draw/survey';
 import { fittedOrReason, withRejectedFeatures } from '../format/fit';
 import { unrunCase } from '../run/caseResult';
 import type { OtherBuild } from '../triage/otherBuild';
-import type { TriageOptions } from '../triage/triage';
+import type { TriageOptions } from '../triage/options';
 import { Ground, type GroundOptions } from '../run/ground';
 
 export interface OpenedGround {
@@ -25,10 +25,10 @@ export interface OpenedGround {
 /** Returns the defects that a search on this stage knows from the start. */
 export function earlierOn(
   { target: { description } }: Stage,
-  { plans, accepted }: EarlierDefects = { plans: [] },
+  { plans, accepted, isReadOnly }: EarlierDefects = { plans: [] },
 ): TriageOptions['earlier'] {
   const own = plans.filter(({ target = description.target }) => target === description.target);
-  return { plans: own, accepted };
+  return { plans: own, accepted, isReadOnly };
 }
 
 /** Returns the other build of a comparison, which runs plans as this ground does. */

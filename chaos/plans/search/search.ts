@@ -15,9 +15,11 @@ import type { Failure } from '../run/failure';
 import type { Counterexample, Defect } from '../triage/defects';
 import { replayCounts, type Budget, type Result } from '../triage/investigation';
 import type { StoredDefect } from '../triage/stored';
-import { Triage, type TriageOptions } from '../triage/triage';
-import { avoiding, withoutFlaws } from './avoidance';
+import type { Priority, TriageOptions } from '../triage/options';
+import { Triage } from '../triage/triage';
+import { avoiding } from './avoidance';
 import { Coverage } from './coverage';
+import { shares } from '../../run/budget';
 
 /** One case to run. */
 export interface Choice {
@@ -62,17 +64,19 @@ const DOUBTS_MAX = 12;
 const SLICE_CASES = 20;
 /** So many cases that a pass still needs may run as if no examination took any room. */
 const OWED_CASES_AT_ONCE = 2;
+/** After a regression, the cases go on while this many symptoms wait to be examined. */
+const WAITING_MAX = 4;
 /** However little time is left, a failure gets a few runs. */
 const SHRINK_MS_MIN = 3_000;
 
 /**
  * Draws each case from its number and the seed, whatever the machine and the earlier cases. Most
- * cases also avoid the conditions in `flaws`, which another test has found to fail.
+ * cases also avoid the known defects, and what `withoutFlaws` removes.
  */
 export function drawing(
   plans: fc.Arbitrary<Plan>,
   random: Random,
-  flaws: readonly string[] = [],
+  withoutFlaws = (plan: Plan): Plan => plan,
   derived?: fc.Arbitrary<Plan>,
 ): Choose {
   return (number, known) => {
@@ -80,7 +84,7 @@ export function drawing(
     const source = (number % DERIVED_EVERY === 0 && derived) || plans;
     const plan = fc.sample(source, { seed, numRuns: 1 })[0]!;
     if (number % UNFILTERED_EVERY === 0) return { plan };
-    return { plan: avoiding(known, { ...plan, steps: withoutFlaws(flaws, plan.steps) }) };
+    return { plan: avoiding(known, withoutFlaws(plan)) };
   };
 }
 
@@ -141,7 +145,7 @@ export class Search {
   }
 
   /** Runs one plan as often as a shrunk one is replayed, until it fails. */
-  async replay(plan: Plan, file: string): Promise<void> {
+  async replay(plan: Plan, file: string, onFirst?: (found: Counterexample) => void): Promise<void> {
     const { triage } = this;
     const origin = { caseNumber: 1, given: { plan, file } };
     let runCount = 0;
@@ -150,6 +154,7 @@ export class Search {
       // A wrong header or code is not what the plan is about, unless its last step shows it.
       const isAside = found.phase !== 'steps' || found.plan.steps.length < plan.steps.length;
       if (isAside && isOfEnvelope(found.failure.symptom)) return;
+      if (!hasFailed) onFirst?.(found);
       hasFailed = true;
       triage.add(found, origin);
     };
@@ -174,7 +179,7 @@ export class Search {
     const errors: Error[] = [];
     const keepError = (error: Error): unknown => errors.push(error);
     const isWaiting = (): boolean =>
-      this.triage.waitingCount > 0 && errors.length === 0 && !signal.aborted;
+      this.triage.backlog.waitingCount > 0 && errors.length === 0 && !signal.aborted;
     for (;;) {
       const source = running.size === 0 || hasRoom?.(running.size) ? nextWork : owedWork;
       const work = errors.length === 0 ? source?.(running.size) : undefined;
@@ -204,7 +209,7 @@ export class Search {
     const examining = mayShrink && !signal.aborted ? triage.examineNext() : undefined;
     if (examining !== undefined) return examining;
     // Until the waiting failures are shrunk, later cases would end at the same ones.
-    const isHeld = this.hasDoneSlice && !mayShrink && triage.waitingCount > 0;
+    const isHeld = this.hasDoneSlice && !mayShrink && triage.backlog.waitingCount > 0;
     return needsCase && !isHeld ? this.runCase(++this.startedCount) : undefined;
   }
 
@@ -218,12 +223,14 @@ export class Search {
     return mayStart ? this.runCase(++this.startedCount) : undefined;
   }
 
-  /** In a breadth-first search, the failures share the time that is left. */
-  private budgetOf(failure: Failure, isDecisive = false): Budget {
+  /** In a breadth-first search, the failures share the time that the worst few leave. */
+  private budgetOf(failure: Failure, priority: Priority): Budget {
     const { budget, turn } = this.options;
     const usual = { ...usualBudget, ...budget?.(failure) };
-    if (isDecisive) return usual;
-    const shareMs = (turn?.shrinkMsLeft() ?? Infinity) / (this.triage.waitingCount + 1);
+    if (priority === 'decisive') return usual;
+    const evenShare = 1 / (this.triage.backlog.waitingCount + 1);
+    const share = Math.max(evenShare, priority === 'worst' ? shares.worstFailure : 0);
+    const shareMs = share * (turn?.shrinkMsLeft() ?? Infinity);
     return { ...usual, ms: Math.min(usual.ms, Math.max(SHRINK_MS_MIN, shareMs)) };
   }
 
@@ -235,7 +242,7 @@ export class Search {
     for (const defect of this.defects) {
       const isDone = defect.knownBy === 'build' || this.controls.has(defect.planFile);
       if (measure === undefined || isDone) continue;
-      if (turn === undefined || (this.triage.waitingCount === 0 && turn.shrinkMsLeft() > 0))
+      if (turn === undefined || (this.triage.backlog.waitingCount === 0 && turn.shrinkMsLeft() > 0))
         this.controls.set(defect.planFile, await measure(defect, onOther));
     }
   }
@@ -246,8 +253,10 @@ export class Search {
     if (typeof cases === 'function') return cases();
     if (this.doubts.length >= Math.max(Math.min(DOUBTS_MAX, cases), this.totals.cases))
       return false;
-    // Each waiting failure needs runs on both builds, which must end before the deadline.
-    const isBehind = otherBuild !== undefined && this.triage.waitingCount > 0;
+    // Each waiting failure needs runs on both builds, on which the verdict may still depend.
+    const { backlog, hasDifference } = this.triage;
+    const waitingMax = hasDifference ? WAITING_MAX : 0;
+    const isBehind = otherBuild !== undefined && backlog.waitingCount > waitingMax;
     return this.startedCount - this.doubts.length < cases || (hasTime?.() === true && !isBehind);
   }
 

@@ -12,7 +12,7 @@ import type { Shown } from '../format/planFile';
 import type { CaseResult, Phase } from '../run/caseResult';
 import type { Failure } from '../run/failure';
 
-export interface Counterexample extends Pick<CaseResult, 'unsynced' | 'lost'> {
+export interface Counterexample extends Pick<CaseResult, 'unsynced' | 'lost' | 'stepsOnCluster'> {
   /** The plan up to the failure. */
   readonly plan: Plan;
   readonly failure: Failure;

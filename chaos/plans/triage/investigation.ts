@@ -62,6 +62,8 @@ export class Investigation {
   trigger: readonly string[] | undefined;
   builds: Result['builds'];
   private confirmed: Pick<Investigation, 'found' | 'replays'> | undefined;
+  /** The plan with all that its cluster had run, until that is known to be needless. */
+  private withPast: Plan | undefined;
   private isShrunk = false;
   /** The plans that have passed since the last one failed. */
   private passed: Plan[] = [];
@@ -71,10 +73,11 @@ export class Investigation {
   /** `tried` has the hashes of the plans that passed in an earlier run. */
   constructor(
     first: Counterexample,
-    private readonly options: InvestigationOptions,
+    readonly options: InvestigationOptions,
     private tried: readonly string[] = [],
   ) {
     this.found = first;
+    this.withPast = first.stepsOnCluster && { ...first.plan, steps: first.stepsOnCluster };
     this.outcome = needsRepeat(first.failure) ? 'open' : 'confirmed';
   }
 
@@ -91,6 +94,23 @@ export class Investigation {
     if (found === this.found) return;
     this.found = this.found.plan.isUnfinished ? unfinished(found) : found;
     [this.replays, this.isShrunk, this.passed, this.tried] = [noRuns, false, [], []];
+  }
+
+  /** A failure on a used cluster keeps the earlier plans, unless it recurs without them. */
+  async checkPast(mayNeedPast: boolean): Promise<void> {
+    if (this.withPast === undefined) return;
+    if (mayNeedPast) await this.confirm();
+    if (mayNeedPast && this.replays.failures === 0) this.restorePast();
+    this.withPast = undefined;
+  }
+
+  restorePast(): void {
+    const { found, withPast: plan } = this;
+    if (plan === undefined) return;
+    this.found = { ...found, plan };
+    this.outcome = needsRepeat(found.failure) ? 'open' : 'confirmed';
+    [this.replays, this.confirmed, this.withPast] = [noRuns, undefined, undefined];
+    this.options.runs.needsNewClusters = true;
   }
 
   /** If a failure `mayBeExcused` for not recurring, it gets far more runs to recur. */
@@ -173,7 +193,9 @@ export class Investigation {
   keepWhatIsProven(): void {
     const { replays, found, confirmed } = this;
     const byChance = alwaysFails(replays) ? 0 : 1;
-    if (replays.failures > byChance || !needsRepeat(found.failure) || !confirmed) return;
+    // A plan that was shrunk on a used cluster may also have needed what that had run before.
+    const isInDoubt = needsRepeat(found.failure) || (found.stepsOnCluster && replays.runs > 0);
+    if (replays.failures > byChance || !isInDoubt || !confirmed) return;
     ({ found: this.found, replays: this.replays } = confirmed);
     [this.isShrunk, this.passed] = [false, []];
   }

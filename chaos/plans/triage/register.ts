@@ -13,13 +13,16 @@ import { conditionsOf, marksOf, meetsAll } from './conditions';
 import { signsOf, type Counterexample, type Defect } from './defects';
 import type { Result } from './investigation';
 import { noRuns } from './rates';
-import { isSought } from './replay';
+import { isSought, type Familiar } from './replay';
 import { hasTriggerOf, isIdentical, mayBeFormOf } from './sameness';
 import type { StoredDefect } from './stored';
+import { mayFollowFrom } from './consequences';
+import { addTo } from '../../../src/basics/lists';
+import type { Symptom } from '../format/symptoms';
 
 export interface RegisterOptions {
   /** The defects that the run knows from the start. Default none. */
-  readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted'> | undefined;
+  readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted' | 'isReadOnly'> | undefined;
   /** Names a defect as its search does. */
   readonly findingOf: (defect: Defect) => Finding;
   readonly onDefect?: (defect: Defect) => void;
@@ -52,6 +55,8 @@ export class Register {
   private readonly sightings = new Map<Defect | StoredDefect, readonly string[]>();
   /** The shrunk failures that one of `defects` explains, so that their like is not shrunk again. */
   private readonly forms: Result[] = [];
+  /** The symptoms that have gone away without the trigger of each regression. */
+  private readonly consequences = new Map<Defect, Symptom[]>();
   private readonly startMs = performance.now();
 
   constructor(
@@ -65,12 +70,19 @@ export class Register {
     return [...this.defects, ...this.shared, ...present.flatMap(({ defect }) => defect ?? [])];
   }
 
-  get symptoms(): readonly string[] {
-    const results = [this.all, this.forms, ...this.stored.map(({ forms }) => forms)].flat();
-    return [
-      ...results.map(({ failure }) => failure.symptom),
+  get symptoms(): Familiar {
+    const symptomOf = ({ failure }: Result): string => failure.symptom;
+    const old = [
+      ...this.all.filter(({ knownBy }) => knownBy).map(symptomOf),
+      ...this.stored.flatMap(({ forms }) => forms).map(symptomOf),
       ...this.stored.flatMap(({ shows }) => shows.symptom ?? []),
     ];
+    return { old, all: [...old, ...[...this.defects, ...this.forms].map(symptomOf)] };
+  }
+
+  /** The shrunk regressions that are sure to fail the run. */
+  get regressions(): readonly Defect[] {
+    return this.defects.filter((one) => one.trigger && this.failsRun(one));
   }
 
   sightingsOf(defect: Defect): readonly string[] {
@@ -94,13 +106,19 @@ export class Register {
     const defect =
       this.shared.find((one) => !one.failure.crash && isSame(one)) ??
       this.defects.find(standsFor) ??
-      (form && this.causeOf(form));
+      (form && this.causeOf(form)) ??
+      this.regressions.find((one) => this.hasConsequenceLike(one, found));
     if (defect === undefined) return false;
     const mayRecheck = hasTime && !isRegression(defect);
     if (defect.knownBy === undefined && this.isWorthExamining(defect, found, mayRecheck))
       return false;
     this.count(defect, [titleOf(found.failure)]);
     return true;
+  }
+
+  addConsequence(regression: Defect, { failure }: Counterexample): void {
+    this.count(regression, [titleOf(failure)]);
+    addTo(this.consequences, regression, failure.symptom);
   }
 
   /** Whether this run has the defect already, with a plan that is at least as good. */
@@ -210,6 +228,17 @@ export class Register {
     const isSettled =
       isFinished(defect) && isIdentical(signsOf(defect), found.failure, defect.failure);
     return hasTime && recheckedSightings.includes(length) && !isSettled;
+  }
+
+  private hasConsequenceLike(regression: Defect, found: Counterexample): boolean {
+    const symptoms = this.consequences.get(regression) ?? [];
+    return symptoms.includes(found.failure.symptom) && mayFollowFrom(signsOf(regression), found);
+  }
+
+  private failsRun(defect: Defect): boolean {
+    if (!isRegression(defect)) return false;
+    const names = [this.findingOf(defect).signature, ...this.listedNamesOf(defect)];
+    return !names.some((name) => this.options.earlier?.accepted?.includes(name));
   }
 
   private sharedLike({ symptom, crash }: Failure): Defect | undefined {

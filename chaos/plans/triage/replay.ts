@@ -41,6 +41,14 @@ export function isSought({ symptom, crash }: Sought, failure: Failure): boolean 
   return isOld && failure.crash?.isPanic === true && isSameSite(crash, failure.crash);
 }
 
+/** The symptoms that a search has met, and those of them that belong to no new defect. */
+export type Familiar = Readonly<Record<'all' | 'old', readonly string[]>>;
+
+/** After a new failure that leaves the state wrong, a run would show only its consequences. */
+export function mayGoPast({ all, old }: Familiar, failure: Failure): boolean {
+  return (failure.leavesWrongState ? old : all).includes(failure.symptom);
+}
+
 /** Runs a plan, and reports each failure in it, even if the run is stopped after that failure. */
 export async function observe(
   runner: Runner,
@@ -58,7 +66,7 @@ export async function observe(
   try {
     return (result = await runner.run(plan, { ...options, isKnown }));
   } finally {
-    const { lines = [], phase = 'probes', failure: last } = result ?? {};
+    const { lines = [], phase = 'probes', failure: last, stepsOnCluster } = result ?? {};
     const ran = result ? planAsRun(plan, result) : plan;
     const all = [...passed.values()].map(({ failure }) => failure);
     const isShadowed = (failure: Failure): boolean =>
@@ -70,7 +78,14 @@ export async function observe(
       const steps = at < 0 || end < 0 ? ran.steps : ran.steps.slice(0, end);
       const part = { plan: { ...ran, steps }, phase: at < 0 ? phase : 'steps' } as const;
       if (failure !== last && failure !== last?.explains)
-        onOther?.({ ...part, failure, used, lines, isShadowed: isShadowed(failure) });
+        onOther?.({
+          ...part,
+          failure,
+          used,
+          lines,
+          stepsOnCluster,
+          isShadowed: isShadowed(failure),
+        });
     }
     if (result && last)
       onOther?.({ ...result, failure: last, plan: ran, isShadowed: isShadowed(last) });

@@ -1,7 +1,7 @@
 /**
  * The runs that the triage asks for while it examines one failure.
  *
- * Invariant: every other failure in such a run is passed on, so that the triage sees it too.
+ * Invariant: the triage gets every other failure of a run, up to a new one that damages the state.
  */
 import { alone, beside } from '../../waits/quiet';
 import type { Plan } from '../format/plan';
@@ -24,8 +24,9 @@ export interface RunsOptions {
   /** Whether plans share clusters where they can. Replays never do. Default false. */
   readonly mayReuse?: boolean;
   readonly signal: AbortSignal;
-  /** Whether the triage has met this failure's symptom, so that it need not end a run. */
+  /** Whether the triage has met this failure's symptom. */
   readonly isFamiliar: (failure: Failure) => boolean;
+  readonly goesPast: (failure: Failure) => boolean;
   /** Whether a run goes past the sought symptom at another step, as an old defect may cause it. */
   readonly needsSameStep: boolean;
   readonly onOther: (found: Counterexample) => void;
@@ -39,6 +40,8 @@ const HASTY_PATIENCE_MS = 6_000;
 
 export class Runs {
   readonly isFamiliar: RunsOptions['isFamiliar'];
+  /** Set once the failure is known to depend on the past of its cluster. */
+  needsNewClusters = false;
   /** The kinds of short waits that have been given the whole time once. */
   private readonly waitedFor = new Set<string>();
 
@@ -62,7 +65,9 @@ export class Runs {
     const slow: Counterexample[] = [];
     const result = await this.again(found, plan, {
       lastPhase: found.phase,
-      mayReuse,
+      // On a used cluster, a smaller plan could fail because of the steps that it has lost.
+      mayReuse: mayReuse && !plan.cluster.ledger && !this.needsNewClusters,
+      mayMissFault: mayReuse,
       patienceMs: HASTY_PATIENCE_MS,
       onOther: (other) => (needsRepeat(other.failure) ? slow.push(other) : onOther(other)),
     });
@@ -95,11 +100,14 @@ export class Runs {
   }
 
   async failuresOf(plan: Plan): Promise<readonly Counterexample[]> {
-    const { ground, onOther, onRun } = this.options;
+    const { ground, goesPast, onOther, onRun } = this.options;
     const all: Counterexample[] = [];
     onRun();
     await beside(() => observe(ground, plan, { onOther: (found) => all.push(found) }));
-    all.forEach(onOther);
+    for (const found of all) {
+      onOther(found);
+      if (found.failure.leavesWrongState && !goesPast(found.failure)) break;
+    }
     return all;
   }
 
@@ -109,9 +117,9 @@ export class Runs {
     plan: Plan,
     options: ReplayOptions,
   ): Promise<Replayed> {
-    const { ground, isFamiliar, needsSameStep, onOther, onRun } = this.options;
+    const { ground, needsSameStep, onOther, onRun } = this.options;
     const goesPast = (other: Failure): boolean =>
-      isSelfExplaining(other.symptom) || isFamiliar(other);
+      isSelfExplaining(other.symptom) || this.options.goesPast(other);
     onRun();
     const step = plan.steps.find((one) => needsSameStep && one === failure.step);
     const sought = { symptom: failure.symptom, step };

@@ -7,64 +7,35 @@
  */
 import { join } from 'node:path';
 
-import { rankOf } from '../../../models/check';
 import { beside } from '../../waits/quiet';
 import type { Plan } from '../format/plan';
 import type { CaseResult } from '../run/caseResult';
 import type { Failure } from '../run/failure';
 import { titleOf } from '../run/titles';
-import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import { Asides, type Origin } from './asides';
-import { compare, couldExplain, formIn, type Comparison } from './comparison';
+import { Backlog } from './backlog';
+import { compare, couldExplain, type Comparison } from './comparison';
 import { needsRepeat } from './confirmation';
-import { unfinished, type Counterexample } from './defects';
-import { Investigation, type Budget, type Result } from './investigation';
-import { buildsWith, failsOn, needsPlan, type OtherBuild } from './otherBuild';
+import { mayFollowFrom, regressionBehind } from './consequences';
+import { signsOf, unfinished, type Counterexample } from './defects';
+import { Investigation, type Result } from './investigation';
+import type { TriageOptions } from './options';
+import { buildsWith, failsOn, needsPlan } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
-import { Register, type RegisterOptions, type Source } from './register';
-import { isSought, observe } from './replay';
-import { Runs, type RunsOptions } from './runs';
+import { Register, type Source } from './register';
+import { isSought, mayGoPast, observe, type Familiar } from './replay';
+import { Runs } from './runs';
 import { isAlike, outlineOf } from './sameness';
 import { storedDefectsOf, type StoredDefect } from './stored';
-
-export interface TriageOptions
-  extends ShrinkLimits, RegisterOptions, Pick<RunsOptions, 'ground' | 'mayReuse' | 'signal'> {
-  /** The build with which this one is compared. Default none. */
-  readonly otherBuild?: OtherBuild | undefined;
-  /** Default: the cases run on `ground`, like all other plans. */
-  readonly runCase?: RunCase | undefined;
-  /** Where the plans and logs of defects are kept. */
-  readonly directory: string;
-  /** Adapts a stored plan to the target, or says why it cannot run there. Default: as it is. */
-  readonly fit?: (plan: Plan) => Plan | string;
-  /** If set, all other failures are ignored. */
-  readonly isSought?: (failure: Failure) => boolean;
-  /** What the shrinking of one failure may cost. It `isDecisive` if a verdict waits for it. */
-  readonly budgetOf: (failure: Failure, isDecisive?: boolean) => Budget;
-  /** Whether several runs for one failure may overlap. */
-  readonly isParallel: boolean;
-  /** Whether there is time beyond the search's fixed work. Default: there is none. */
-  readonly hasTime?: (() => boolean) | undefined;
-  readonly onRun: () => void;
-  /** A case whose failure did not recur, or is pending, has no verdict after all. */
-  readonly onDoubt: (reason: string, found: Counterexample, caseNumber: number) => void;
-}
-
-/** Runs a case, which goes on after failures with the `familiar` symptoms. */
-export type RunCase = (
-  plan: Plan,
-  familiar: readonly string[],
-  onFailure: (found: Counterexample) => void,
-) => Promise<CaseResult>;
 
 const CUT_SHORT = 'because its runs did not finish';
 
 export class Triage {
   readonly stored: readonly StoredDefect[];
   readonly register: Register;
-  private readonly queue: [Counterexample, Origin][] = [];
-  /** The symptoms of the failures that are being examined. */
-  private readonly examined: string[] = [];
+  readonly backlog: Backlog;
+  /** Whether a failure is known that only this build has. */
+  hasDifference = false;
   private readonly asides: Asides;
   /** The stored defect that a failure has repeated, by its symptom and the outline of its plan. */
   private readonly repeats = new Map<string, StoredDefect>();
@@ -74,23 +45,18 @@ export class Triage {
     const { earlier, fit = (plan) => plan } = options;
     this.stored = storedDefectsOf(earlier?.plans ?? [], fit);
     this.register = new Register(this.stored, options);
+    this.backlog = new Backlog(this.stored);
     const mayPass = this.stored.length > 0 || earlier?.accepted?.length || options.otherBuild;
     this.asides = new Asides(this.stored, Boolean(mayPass));
-  }
-
-  /** How many different symptoms wait to be examined. */
-  get waitingCount(): number {
-    return new Set(this.queue.map(([{ failure }]) => failure.symptom)).size;
   }
 
   /** Runs a case, which goes on after the failures that are no surprise. */
   runCase(plan: Plan, onFailure: (found: Counterexample) => void): Promise<CaseResult> {
     const { ground, runCase, mayReuse = false } = this.options;
-    const goesPast = (failure: Failure): boolean => this.isFamiliar(failure);
     return beside(
       () =>
         runCase?.(plan, this.symptoms, onFailure) ??
-        observe(ground, plan, { mayReuse, goesPast, onOther: onFailure }),
+        observe(ground, plan, { mayReuse, goesPast: this.goesPast, onOther: onFailure }),
     );
   }
 
@@ -98,9 +64,7 @@ export class Triage {
     const origin = { caseNumber, given, isProven: !needsRepeat(found.failure) };
     if (this.options.isSought?.(found.failure) === false || this.absorbsAtOnce(found, origin))
       return;
-    const severityOf = ({ failure }: Counterexample): number => rankOf(failure.kind.category);
-    this.queue.push([given ? found : unfinished(found), origin]);
-    this.queue.sort(([a], [b]) => severityOf(a) - severityOf(b));
+    this.backlog.add(given ? found : unfinished(found), origin);
   }
 
   /** Queues a failure that showed in a run for another one. It may never show again. */
@@ -108,39 +72,33 @@ export class Triage {
     if (this.asides.admits(found, origin)) this.add(found, { caseNumber: origin.caseNumber });
   }
 
-  /** Examines the most severe failure, unless it must wait for another one with its symptom. */
   examineNext(): Promise<void> | undefined {
-    const at = this.queue.findIndex(
-      ([found]) =>
-        !this.examined.includes(found.failure.symptom) ||
-        this.stored.some((stored) => formIn(stored, found)),
-    );
-    return at < 0 ? undefined : this.examine(...this.queue.splice(at, 1)[0]!);
+    const next = this.backlog.takeNext();
+    return next && this.examine(...next);
   }
 
   /** Decides the waiting failures without any further run. */
   settleAll(): void {
-    for (const [found, origin] of this.queue.splice(0)) {
+    for (const [found, origin] of this.backlog.takeAll()) {
       if (this.absorbsAtOnce(found, origin)) continue;
       const source = this.placed(origin);
       this.settle(this.investigationOf(found, source), source);
     }
   }
 
-  /** Finds out whether this build has a stored defect, and goes on with its shrinking. */
+  /** Finds out whether this build has a stored defect, and shrinks it further if that is kept. */
   async replay(stored: StoredDefect): Promise<void> {
-    if ((await this.isPresent(stored, false)) && stored.isUnfinished)
-      await this.resume(stored, false);
+    const mayResume = stored.isUnfinished && !this.options.earlier?.isReadOnly;
+    if ((await this.isPresent(stored, false)) && mayResume) await this.resume(stored, false);
   }
 
-  private get symptoms(): readonly string[] {
-    const waiting = this.queue.map(([{ failure }]) => failure.symptom);
-    return [...this.examined, ...waiting, ...this.register.symptoms];
+  private get symptoms(): Familiar {
+    const { old, all } = this.register.symptoms;
+    return { old, all: [...all, ...this.backlog.symptoms] };
   }
 
-  private isFamiliar(failure: Failure): boolean {
-    return this.options.isSought?.(failure) === false || this.symptoms.includes(failure.symptom);
-  }
+  private readonly goesPast = (failure: Failure): boolean =>
+    this.options.isSought?.(failure) === false || mayGoPast(this.symptoms, failure);
 
   /** Absorbs a failure that needs no experiment. One in the run's own defects cannot hide. */
   private absorbsAtOnce(found: Counterexample, origin: Origin): boolean {
@@ -171,14 +129,12 @@ export class Triage {
     if (this.absorbsAtOnce(found, origin)) return;
     const source = this.placed(origin);
     const work = this.investigationOf(found, source);
-    this.examined.push(found.failure.symptom);
+    using _examining = this.backlog.beginExamining(found.failure);
     try {
       await this.decide(work, source, keyOf(found));
     } catch (error) {
       this.settle(work, source);
       throw error;
-    } finally {
-      this.examined.splice(this.examined.indexOf(found.failure.symptom), 1);
     }
   }
 
@@ -197,6 +153,9 @@ export class Triage {
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
     const precedent = other && register.precedentOf(work.result, other.listed);
+    // A listed race is known to need no past, and its many runs must be short.
+    await work.checkPast(precedent !== 'listed');
+    if (await this.isConsequence(work)) return;
     if (other) work.builds = await buildsWith(work, { own, other }, precedent);
     if (work.outcome === 'dismissed') return this.settle(work, source);
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
@@ -215,16 +174,23 @@ export class Triage {
     const recurs = work.replays.failures > 0;
     if (!recurs && race !== undefined) return repeat(race);
     if (this.mayBeLeftover(work)) return this.settle(work, source);
-    if (work.builds?.outcome === 'only' && comparison.outcome === 'new')
+    const isNew = comparison.outcome === 'new';
+    if (work.builds?.outcome === 'only' && isNew) {
+      this.hasDifference = true;
+      // Another examination may have shrunk its cause meanwhile.
+      if (await this.isConsequence(work)) return;
       other!.onDifference(titleOf(failure));
-    work.spend(this.options.budgetOf(failure));
+    }
+    const priority = isNew && this.backlog.isAmongWorst(failure) ? 'worst' : 'usual';
+    using _shrinking = isNew ? this.backlog.beginShrinking(failure, source) : undefined;
+    work.spend(this.options.budgetOf(failure, priority));
     const mayShrink = recurs && plan.isUnfinished === true;
     if (mayShrink) await this.shrink(work);
     const shrunk = work.found;
     comparison = await this.compareWithAll(work, source, true);
     if (mayShrink && work.found !== shrunk) await this.shrink(work);
     // Without a trigger, the finding would be of little use to later runs.
-    work.spend(this.options.budgetOf(failure));
+    work.spend(this.options.budgetOf(failure, priority));
     if (recurs && comparison.outcome !== 'open') await work.replay();
     // The timeout that remained in an experiment may have been a stall, and not have recurred.
     if (comparison.outcome === 'new' && needsRepeat(failure))
@@ -236,6 +202,13 @@ export class Triage {
     }
     if (!register.has(work.result)) await work.measure();
     register.add(work.result, source);
+  }
+
+  private async isConsequence(work: Investigation): Promise<boolean> {
+    const { register, options } = this;
+    const cause = await regressionBehind(work, register.regressions, options.otherBuild!, options);
+    if (cause !== undefined) register.addConsequence(cause, work.found);
+    return cause !== undefined;
   }
 
   /** Records a failure that both builds have, unless it needs more work in spite of that. */
@@ -275,6 +248,7 @@ export class Triage {
   /** Records a failure as far as it is known. */
   private settle(work: Investigation, source: Source): void {
     work.keepWhatIsProven();
+    work.restorePast();
     const { found, outcome } = work;
     const { failure } = found;
     const doubt = (reason: string): void => this.options.onDoubt(reason, found, source.caseNumber);
@@ -294,6 +268,8 @@ export class Triage {
       this.isNewInBuild(work.builds);
     if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
+    else if (this.register.regressions.some((one) => mayFollowFrom(signsOf(one), found)))
+      pend('may follow from a regression of this run');
     else if (rivals.length + unmeasured.length > 0 && !isOwnDefect)
       pend(`could not be compared with the known defects, ${CUT_SHORT}`);
     else {
@@ -368,7 +344,7 @@ export class Triage {
       try {
         if (stored.isUnfinished && !stored.trigger) await this.compare(work, source, false);
         await work.confirm();
-        const budget = this.options.budgetOf(first.failure, isDecisive);
+        const budget = this.options.budgetOf(first.failure, isDecisive ? 'decisive' : 'usual');
         work.spend(budget);
         if (stored.isUnfinished) await this.shrink(work);
         // A verdict cannot do without the trigger, so its runs then have no budget.
@@ -430,7 +406,8 @@ export class Triage {
     return new Runs({
       ...this.options,
       needsSameStep: this.options.otherBuild !== undefined,
-      isFamiliar: (failure) => this.isFamiliar(failure),
+      isFamiliar: (failure) => this.goesPast({ ...failure, leavesWrongState: false }),
+      goesPast: this.goesPast,
       kindOfOther: (found) => this.asides.kindOf(found, source),
       onOther: (found) => this.addAside(found, source),
     });

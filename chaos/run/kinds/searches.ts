@@ -79,7 +79,7 @@ export function requestsTest(wanted: Amount, givenRows?: Outcomes): Test {
           ...session.settings,
           amount: amountIn(session),
           leads: sequencesIn(rows),
-          flaws: flawsIn(rows),
+          flaws: [...flawsIn(rows), ...session.broken],
           turn,
           signal,
           progress: { ...session.progress, update: report },
@@ -120,7 +120,7 @@ export function casesTest(cases: number, isExact: boolean): Test {
       const finishSeconds = finishSecondsOf(deadlineSeconds, isTimed ? 2 : 1);
       const work = {
         cases: isTimed ? Math.min(SHORT_CASES, cases) : cases,
-        flaws: flawsIn(rowsIn(session)),
+        flaws: [...flawsIn(rowsIn(session)), ...session.broken],
         hasTime: () => (isTimed ? scheduler.secondsLeft : secondsLeft()) > finishSeconds,
       };
       const listeners = { onProgress: report, onNotice: progress.line };

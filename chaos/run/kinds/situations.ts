@@ -16,7 +16,11 @@ import { singleJobTest, skippedTest, tested, type Session, type Test } from '../
 export const SITUATIONS = 'situations';
 
 /** The situations with these names, or all short ones, or as many as fit the `seconds`. */
-export function situationsTest(names?: readonly string[], seconds?: number): Test {
+export function situationsTest(
+  names?: readonly string[],
+  seconds?: number,
+  all = situations,
+): Test {
   const queue: Test['queue'] = (session) => {
     const { build, scheduler, progress } = session;
     // With `--auth`, default to the permission tests, since auth makes no difference to the others.
@@ -26,7 +30,7 @@ export function situationsTest(names?: readonly string[], seconds?: number): Tes
       session.other !== undefined &&
       needs.includes('upgrade') &&
       !(build.choice.kind === 'etcd' && build.choice.newer);
-    const chosen = situations.filter(
+    const chosen = all.filter(
       (one) =>
         names?.includes(one.name) ?? ((!hasAuth || hasTag(one, 'permissions')) && !isReplaced(one)),
     );
@@ -39,6 +43,7 @@ export function situationsTest(names?: readonly string[], seconds?: number): Tes
       runOnce: build.situation,
       onNotice: progress.line,
       onFailure: (name, checks) => {
+        for (const { finding } of checks) if (finding?.breaks) session.broken.add(finding.breaks);
         session.announce?.(name, tested(test, { checks, again }).results);
         if (session.runsScripts && seconds === undefined) early.queue(checks);
       },

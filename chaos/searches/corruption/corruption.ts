@@ -47,7 +47,7 @@ export const corruption = peerSweep({
       pointOf: ({ plan }) =>
         plan.steps
           .flatMap((step) => (step.f === 'damage' ? `${step.kind}:${step.file}` : []))
-          .join(),
+          .at(-1) ?? '',
     };
   },
   skippedChecks: (target) => {

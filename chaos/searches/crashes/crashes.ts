@@ -108,7 +108,8 @@ interface SweepResult {
   readonly noPointReason: string | undefined;
 }
 
-function pointOf({ plan: { steps } }: Defect): string {
+function pointOf({ plan }: Defect): string {
+  const steps = plan.steps.slice(plan.steps.findLastIndex(({ f }) => f === 'activity'));
   const attempt = attemptIn(steps);
   const [step] = steps;
   return attempt ? nameOfAttempt(attempt) : `${step?.f === 'activity' ? step.name : 'writes'}:kill`;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 import type fc from 'fast-check';
 import type { CheckResult } from '../../../reports';
-import { counted } from '../../../src/basics/words';
+import { counted, shortened } from '../../../src/basics/words';
 import { thisMachine } from '../../waits/machine';
 import { Admission } from '../../schedule/admission';
 import type { Stage } from '../../stage';
@@ -39,10 +39,14 @@ import {
 } from '../../plans/search/openGround';
 import { finishSecondsOf, startClock } from '../../run/budget';
 import type { ExploreWork, RunSettings } from '../../stage/test';
+import { planWithoutFlaws } from '../../plans/search/avoidance';
+import { titleOf } from '../../plans/run/titles';
+import { needsRepeat } from '../../plans/triage/confirmation';
 
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
 export const SHORT_CASES = 20;
+const NOTICE_LENGTH_MAX = 300;
 
 export const exploreTest: LongTest = {
   name: EXPLORE,
@@ -82,6 +86,7 @@ export async function explore(
   // A worker needs more time to warm up than a few cases would save.
   const isLong = planFile === undefined && (cases > SHORT_CASES || hasTime());
   await using workers = choice && isLong && !scope.isLive ? new Workers(choice) : undefined;
+  const sizes = [...scope.features.keys()];
   const search: Search = new Search({
     ground,
     earlier,
@@ -92,7 +97,7 @@ export async function explore(
     turn: context.turn,
     otherBuild: opened.otherBuild,
     runCase: workers?.caseRunnerOf(ground),
-    sizes: [...scope.features.keys()],
+    sizes,
     keepsRequests: scope.isKubernetes,
     cases,
     hasTime,
@@ -115,8 +120,13 @@ export async function explore(
   });
   const stored = search.replayed.map(({ plan }) => plan);
   const derived = isBlind ? undefined : derivedPlans(stored, scope);
-  const choose = drawing(opened.drawn, stage.random, flaws, derived);
-  if (planFile !== undefined) await replay(search, planFile, scope);
+  const choose = drawing(
+    opened.drawn,
+    stage.random,
+    (plan) => planWithoutFlaws(flaws, sizes, plan),
+    derived,
+  );
+  if (planFile !== undefined) await replay(search, planFile, scope, stage);
   else {
     await search.run();
     onReplays?.(search.replayed.map(({ replay }) => replay));
@@ -143,9 +153,21 @@ function usualWorkOf({ isShort, seconds = 0, turn, earlier }: Partial<RunSetting
 }
 
 /** @throws Unsupported if the target cannot run the plan, or passes only by rejecting it. */
-async function replay(search: Search, file: string, scope: OpenedGround['scope']): Promise<void> {
+async function replay(
+  search: Search,
+  file: string,
+  scope: OpenedGround['scope'],
+  { options }: Stage,
+): Promise<void> {
   const plan = readPlan(file);
-  await search.replay(fitted(plan, withRejectedFeatures(scope)), file);
+  await search.replay(fitted(plan, withRejectedFeatures(scope)), file, ({ failure }) => {
+    const doubt = needsRepeat(failure) ? ', unless the machine was only busy' : '';
+    options.onNotice?.(`the plan fails${doubt}: ${titleOf(failure)}`);
+    options.onNotice?.(
+      shortened(`${failure.actual}; expected: ${failure.expected}`, NOTICE_LENGTH_MAX),
+    );
+    if (plan.isUnfinished) options.onNotice?.('shrinking it; Ctrl-C keeps the result so far');
+  });
   if (search.defects.length + search.triage.register.pending.length === 0) fitted(plan, scope);
 }
 

@@ -139,7 +139,8 @@ function partsOf(
     comparesOnly ? check === responsesCheck : drawn !== undefined || !isLive;
   return parts.filter(isChosen).map(({ check, drawn, timeShare, countShare }) => {
     // Restarts are quickest on a single member.
-    const members = drawn !== undefined && sizes.includes(3) ? 3 : sizes[0]!;
+    const wantsPeers = check === agreementCheck || (drawn && !flaws.includes('several members'));
+    const members = wantsPeers && sizes.includes(3) ? 3 : sizes[0]!;
     return new Part({
       check,
       members,

@@ -10,6 +10,7 @@ import { SoloBackend } from '../../../../src/reference/server/services/testing/s
 import type { MakeCluster } from '../../../stage';
 import { stubCluster, stubStatus } from '../../../stage/testing';
 import type { Capability, RunningCluster, UnexpectedExit } from '../../../targets/target';
+import { pause } from '../../../waits/wait';
 
 export interface SoloDefects {
   /** Whether the member loses its data at a restart. */
@@ -21,6 +22,9 @@ export interface SoloDefects {
   /** How long after a restart the member serves reads from an empty state. */
   readonly catchUpMs?: number;
   readonly ignoresCompaction?: boolean;
+  readonly losesDataInCompaction?: boolean;
+  /** Whether a transaction succeeds if another one is still in progress. */
+  readonly comparesEarly?: boolean;
   /** Whether reads of several keys return none of them. */
   readonly returnsEmptyRanges?: boolean;
   /** Whether the member responds to the fatal request before it panics. */
@@ -36,6 +40,7 @@ const capabilities = new Set<Capability>(['kill', 'compaction']);
 
 class SoloMember extends SoloBackend {
   caughtUpAtMs = 0;
+  private openTxnCount = 0;
   /** The line of a panic whose request has had its response. */
   private dueLine: number | undefined;
 
@@ -69,6 +74,14 @@ class SoloMember extends SoloBackend {
     const userCommand = withoutLogin(command);
     if (userCommand.kind === 'compact' && ignoresCompaction === true) {
       return { result: { kind: 'compact' }, revision: this.machine.revision, events: [] };
+    }
+    if (userCommand.kind === 'compact' && this.faults.losesDataInCompaction)
+      this.caughtUpAtMs = Infinity;
+    if (userCommand.kind === 'txn' && this.faults.comparesEarly) {
+      const compare = this.openTxnCount++ > 0 ? [] : userCommand.request.compare;
+      await pause(100);
+      this.openTxnCount -= 1;
+      return super.propose({ ...userCommand, request: { ...userCommand.request, compare } });
     }
     const line = panicsAt?.(userCommand);
     if (line !== undefined && answersFirst !== true) this.onEnd(line);
