@@ -59,8 +59,8 @@ export interface Slot {
 export interface Turn {
   /** Whether shrinking may begin. A search that has done its first slice says so. */
   readonly mayShrink: (hasDoneSlice: boolean) => boolean;
-  /** How long shrinking may go on. */
-  readonly shrinkMsLeft: () => number;
+  /** How long shrinking may go on. Without a deadline, the worst failures get their own time. */
+  readonly shrinkMsLeft: (isAmongWorst?: boolean) => number;
   /** Whether other jobs wait for CPU time. */
   readonly isContested: () => boolean;
 }

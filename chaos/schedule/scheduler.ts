@@ -41,8 +41,8 @@ const JOBS_PER_CORE = 3;
 const LANES_PER_CORE = 2;
 /** A job that has run this long has had its first slice, however little the store let it do. */
 const SLICE_SECONDS = 30;
-/** How long a breadth-first run without a deadline shrinks. */
-const SHRINK_SECONDS = 30;
+/** How long a breadth-first run without a deadline shrinks each worst failure, and all others. */
+const shrinkSeconds = { worst: 60, others: 30 };
 
 export class Scheduler {
   private queue: Job[] = [];
@@ -185,9 +185,10 @@ export class Scheduler {
         state.hasDoneSlice ||= hasDoneSlice;
         return !this.isFirstRound;
       },
-      shrinkMsLeft: () => {
-        this.shrinkEndMs ??= performance.now() + SHRINK_SECONDS * 1_000;
-        return (this.endMs < Infinity ? this.endMs : this.shrinkEndMs) - performance.now();
+      shrinkMsLeft: (isAmongWorst) => {
+        this.shrinkEndMs ??= performance.now() + shrinkSeconds.others * 1_000;
+        if (this.endMs < Infinity) return this.endMs - performance.now();
+        return isAmongWorst ? shrinkSeconds.worst * 1_000 : this.shrinkEndMs - performance.now();
       },
       isContested: () =>
         this.queue.some((job) => job.kind !== 'repeat' && !this.isAlone(job)) ||

@@ -35,3 +35,8 @@ it('the plans of e1998b09 keep their comparison and their past', () => {
   expect(readPlan(storedBy('e1998b09', 'closing.json')).steps[1]).toEqual({ f: 'compare' });
   expect(readPlan(storedBy('e1998b09', 'past.json')).cluster.ledger?.hasPast).toBe(true);
 });
+
+it('the basic situation of 7ae3b7fe keeps its condition and its optional requests', () => {
+  const { steps } = readPlan(storedBy('7ae3b7fe', 'basic.json'));
+  expect(steps.slice(0, 2)).toMatchObject([{ tests: 'several members' }, { isOptional: true }]);
+});

@@ -230,7 +230,7 @@ export class Search {
     if (priority === 'decisive') return usual;
     const evenShare = 1 / (this.triage.backlog.waitingCount + 1);
     const share = Math.max(evenShare, priority === 'worst' ? shares.worstFailure : 0);
-    const shareMs = share * (turn?.shrinkMsLeft() ?? Infinity);
+    const shareMs = share * (turn?.shrinkMsLeft(priority === 'worst') ?? Infinity);
     return { ...usual, ms: Math.min(usual.ms, Math.max(SHRINK_MS_MIN, shareMs)) };
   }
 
