@@ -86,7 +86,7 @@ async function tried(
   // The reference lacks the flags of the test, and the set-up of a cluster file.
   if (control.outcome === 'inconclusive' && control.store === 'reference')
     return { ...written, run, whyNoControl: 'it gave no verdict on the reference' };
-  return { ...withdrawn(`it did not pass on the ${control.store} either`), control };
+  return { ...withdrawn(`it did not pass on the ${control.store}`), control };
 }
 
 /** Runs scripts beside the tests. They mostly wait, so at the end they would idle the machine. */

@@ -106,7 +106,14 @@ function basicFor(failure: Failure, all: readonly Failure[]): string | undefined
   // A store that loses data at every kill is best described by a loss at a clean restart.
   const ofRestart = breaking('restart') && (breaking('stop') ?? breaking('restart'));
   const causes = basics.filter(({ finding }) => needsCondition(failure.finding, finding.breaks!));
-  const isOfRestart = causes.includes(breaking('restart')!);
+  // A final comparison of the members names no fault, but the other checks of its history do.
+  const sameHistory = all.filter(
+    (one) =>
+      failure.finding.kind === 'diverged' && one.finding.fault && placeOf(one) === placeOf(failure),
+  );
+  const isOfRestart =
+    ofRestart &&
+    [failure, ...sameHistory].some(({ finding }) => needsCondition(finding, 'restart'));
   const cause = isOfRestart ? ofRestart : basics.includes(failure) ? failure : causes[0];
   return cause === failure ? undefined : cause?.finding.signature;
 }

@@ -64,7 +64,7 @@ const DOUBTS_MAX = 12;
 const SLICE_CASES = 20;
 /** So many cases that a pass still needs may run as if no examination took any room. */
 const OWED_CASES_AT_ONCE = 2;
-/** After a regression, the cases go on while this many symptoms wait to be examined. */
+/** After a regression, one case at a time goes on while this many symptoms wait. */
 const WAITING_MAX = 4;
 /** However little time is left, a failure gets a few runs. */
 const SHRINK_MS_MIN = 3_000;
@@ -231,7 +231,9 @@ export class Search {
     const evenShare = 1 / (this.triage.backlog.waitingCount + 1);
     const share = Math.max(evenShare, priority === 'worst' ? shares.worstFailure : 0);
     const shareMs = share * (turn?.shrinkMsLeft(priority === 'worst') ?? Infinity);
-    return { ...usual, ms: Math.min(usual.ms, Math.max(SHRINK_MS_MIN, shareMs)) };
+    // Until a regression has a trigger, each of its consequences costs a comparison.
+    const { ms } = turn && priority === 'worst' && this.triage.hasDifference ? usualBudget : usual;
+    return { ...usual, ms: Math.min(ms, Math.max(SHRINK_MS_MIN, shareMs)) };
   }
 
   /** Control runs only add detail to a finding, so a breadth-first search needs spare time. */
@@ -255,7 +257,7 @@ export class Search {
       return false;
     // Each waiting failure needs runs on both builds, on which the verdict may still depend.
     const { backlog, hasDifference } = this.triage;
-    const waitingMax = hasDifference ? WAITING_MAX : 0;
+    const waitingMax = hasDifference && this.runningCaseCount === 0 ? WAITING_MAX : 0;
     const isBehind = otherBuild !== undefined && backlog.waitingCount > waitingMax;
     return this.startedCount - this.doubts.length < cases || (hasTime?.() === true && !isBehind);
   }

@@ -45,7 +45,7 @@ export class Backlog {
 
   /** Takes the most severe failure, except those that a running examination may explain. */
   takeNext(): Waiting | undefined {
-    if (this.shrinking.length >= WORST_COUNT) return undefined;
+    if (this.shrinking.length > 0 && this.examined.length >= WORST_COUNT) return undefined;
     const mustWait = ([found, { caseNumber }]: Waiting): boolean =>
       (this.examined.includes(found.failure.symptom) || this.shrinking.includes(caseNumber)) &&
       !this.stored.some((stored) => formIn(stored, found));

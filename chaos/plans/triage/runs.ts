@@ -42,6 +42,8 @@ export class Runs {
   readonly isFamiliar: RunsOptions['isFamiliar'];
   /** Set once the failure is known to depend on the past of its cluster. */
   needsNewClusters = false;
+  /** Set for a proven regression, which does not wait while a mere timeout is confirmed. */
+  isUrgent = false;
   /** The kinds of short waits that have been given the whole time once. */
   private readonly waitedFor = new Set<string>();
 
@@ -57,7 +59,8 @@ export class Runs {
 
   /** Looks for a failure in this plan, with all checks and the whole time limits. */
   again(found: Counterexample, plan: Plan, options: ReplayOptions): Promise<Replayed> {
-    return beside(() => this.seek(found, plan, { lastPhase: 'probes', ...options }));
+    const run = () => this.seek(found, plan, { lastPhase: 'probes', ...options });
+    return this.isUrgent ? run() : beside(run);
   }
 
   async hastily(found: Counterexample, plan: Plan): Promise<Replayed> {

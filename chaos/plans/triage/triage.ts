@@ -177,6 +177,7 @@ export class Triage {
     const isNew = comparison.outcome === 'new';
     if (work.builds?.outcome === 'only' && isNew) {
       this.hasDifference = true;
+      work.options.runs.isUrgent = !needsRepeat(failure);
       // Another examination may have shrunk its cause meanwhile.
       if (await this.isConsequence(work)) return;
       other!.onDifference(titleOf(failure));
