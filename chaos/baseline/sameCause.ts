@@ -10,9 +10,11 @@ import { diagnose, type RunReport } from '../../reports';
 import { CHANGED, type Trial } from '../../reports/changes';
 import type { Plan } from '../plans/format/plan';
 import { parsePlan, readPlan, type Shown } from '../plans/format/planFile';
+import { isSelfExplaining } from '../plans/format/symptoms';
 import { mayFollowFrom } from '../plans/triage/consequences';
+import type { Counterexample } from '../plans/triage/defects';
 import { passesNeeded } from '../plans/triage/rates';
-import { replayOnce } from '../plans/triage/replay';
+import { observe, replayOnce, type Runner } from '../plans/triage/replay';
 import { runWithout } from '../plans/triage/sameness';
 import { allSettled, type OpenedBuild } from './openBuild';
 
@@ -20,7 +22,7 @@ interface Regression {
   readonly finding: Finding;
   readonly trial: Trial;
   readonly plan: Plan;
-  /** Missing for a change in the record, which the model may see in the last step of its plan. */
+  /** Missing for a row or a change in the record, whose plan the model has not checked. */
   readonly shows?: Shown | undefined;
 }
 
@@ -37,6 +39,17 @@ function regressionsIn({ properties, baseline }: RunReport): readonly Regression
   return all.sort((a, b) => sizeOf(a) - sizeOf(b) || bySeverity(a.finding, b.finding));
 }
 
+/** Returns the first failure of a plan that leaves the state wrong, or else its last one. */
+async function firstDamage(ground: Runner, plan: Plan): Promise<Counterexample | undefined> {
+  const all: Counterexample[] = [];
+  await observe(ground, plan, {
+    lastPhase: 'checks',
+    goesPast: ({ leavesWrongState }) => !leavesWrongState,
+    onOther: (found) => all.push(found),
+  });
+  return all.findLast(({ failure }) => !isSelfExplaining(failure.symptom));
+}
+
 /** Returns the first of these causes without whose trigger a regression goes away. */
 async function causeAmong(
   causes: readonly Regression[],
@@ -46,7 +59,9 @@ async function causeAmong(
 ): Promise<Regression | undefined> {
   if (causes.length === 0 || finding.breaks || signal.aborted) return undefined;
   const ground = groundUntil(signal);
-  const { found } = await replayOnce(ground, plan, shows ?? {});
+  const found = shows
+    ? (await replayOnce(ground, plan, shows)).found
+    : await firstDamage(ground, plan);
   if (found === undefined) return undefined;
   const sought = { symptom: found.failure.symptom, phase: found.phase };
   for (const cause of causes.filter((one) => mayFollowFrom(one.shows!, found))) {

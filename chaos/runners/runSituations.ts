@@ -93,7 +93,7 @@ export class SituationJobs {
       .sort((a, b) => a.rank - b.rank)
       .map(({ test }) => test);
     const firstSlice = queued
-      .filter((test) => !hasTag(test, 'measured') && !needsMinutes(test))
+      .filter((test) => !hasTag(test, 'measured') && !hasTag(test, 'basic') && !needsMinutes(test))
       .slice(0, FIRST_SLICE_TESTS);
     for (const test of queued) {
       if (hasTag(test, 'search')) this.queue(test, 'generated', true);
@@ -245,6 +245,7 @@ export class SituationJobs {
       runs.length < SPARE_RUNS_MAX &&
       !runs.some(hasFailed) &&
       !hasTag(test, 'measured') &&
+      !hasTag(test, 'basic') &&
       runs.some((run) => hasPassed(run) || isSuspicious(run));
     if (this.hasTimeLimit && isWorthRepeating) this.queue(test, 'repeat');
   }

@@ -124,6 +124,8 @@ export class Scheduler {
 
   /** Returns the first job if it may start, or else a fixed test that can fill the wait. */
   private admitted(first: Job, admission: Admission): Job | undefined {
+    // The basic jobs are short, and all others wait for them.
+    if (first.isBasic && admission.hasMemory) return first;
     const starved =
       this.options.parts && this.next(this.queue.filter((job) => this.isStarved(job, admission)));
     if (starved && (this.running.size === 0 || admission.hasMemory)) return starved;

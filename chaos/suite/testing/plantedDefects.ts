@@ -340,7 +340,17 @@ function pairPlant(name: string): Plant {
   return plant('stores wrong values after the operation and a restart', damage, ...pairMarks);
 }
 
+const hidesKeys = (what: string, condition: string): Plant =>
+  plant(what, view(`if (${condition}) given[0] = { ...given[0], key: 'none', rangeEnd: '' };`));
+
+const basicPlants: Readonly<Record<string, Plant>> = {
+  'data-after-a-restart': hidesKeys('has no keys after a restart', 'isRestarted'),
+  'data-after-a-power-failure': hidesKeys('has no keys after a crash', 'wasKilled'),
+  'writes-at-other-members': hidesKeys('has no keys if it is m3', "process.argv.includes('m3')"),
+};
+
 export const plantedDefects: Readonly<Record<string, Plant>> = {
+  ...basicPlants,
   ...watchPlants,
   ...leasePlants,
   ...otherPlants,
@@ -349,6 +359,9 @@ export const plantedDefects: Readonly<Record<string, Plant>> = {
 
 /** The situations whose planted defects are in test files of their own. */
 export const ownTests: Readonly<Record<string, string>> = {
+  'data-after-a-kill': '../runners/basics.process.test.ts',
+  'data-after-a-compaction': '../runners/basics.process.test.ts',
+  'racing-creations': '../runners/basics.process.test.ts',
   'months-in-seconds': 'longLives/longLives.system.test.ts',
   'ids-that-come-round': 'longLives/longLives.system.test.ts',
   'reads-at-a-cut-off-member': 'members/outsiders.system.test.ts',
