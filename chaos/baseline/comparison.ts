@@ -152,13 +152,16 @@ class TwoBuilds implements Comparison {
       tested.flatMap(({ results }) => results),
     );
     // The verdict depends only on the failures that are not accepted, so they come first.
-    const [unrun] = await Promise.all([
+    const [unrun, decisive] = await Promise.all([
       this.runOnlyByBaseline(target),
       trials.decide({ target: target.filter(needsTrial), baseline: [] }),
     ]);
     // A deadline would leave the accepted ones no time after the baseline's search.
     if (timeLeft() !== undefined && !suite.hasLongTests) trials.begin('target', target);
-    const decided = await trials.decide({ target, baseline: await this.searchBaseline(report) });
+    // Under a deadline, joining the regressions and trying their scripts matter more than fixes.
+    const isRed = decisive.some(({ outcome }) => outcome === 'regression');
+    const fixable = isRed && timeLeft() !== undefined ? [] : await this.searchBaseline(report);
+    const decided = await trials.decide({ target, baseline: fixable });
     const compared = withComparison(
       { ...report, properties: [...properties, ...trials.missedByTarget] },
       {

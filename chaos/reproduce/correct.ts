@@ -37,6 +37,16 @@ export function correctOutput(output: EtcdOutput, toStore: ToStore, revision?: n
   return { type: 'response', message: { header: mapped.header, ...messageOf(mapped.output) } };
 }
 
+/** A script takes all positive remaining times as equal. */
+export function correctLease(
+  { exists, keys = [] }: { readonly exists?: boolean; readonly keys?: readonly string[] },
+  grantedTTL: number | undefined,
+  toStore: ToStore,
+): Correct {
+  const stored = keys.map((key) => toBuffer(toStore.key?.(key) ?? key));
+  return { type: 'response', message: exists ? { TTL: 1, grantedTTL, keys: stored } : { TTL: -1 } };
+}
+
 export function correctEvents(due: readonly OracleEvent[], from: number, map: ToStore): Correct {
   const events = due.map((event) => {
     const { type, kv, prevKv } = mapFields(event, map);

@@ -4,7 +4,7 @@ import { describeOutput } from '../../../models/etcd/etcdDescribe';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import type { Namespace } from '../../../src/client';
 import { kvsOf, leavesOf, type EtcdKeyValue, type EtcdOutput } from '../../../src/history';
-import { correctOutput, denial, type Correct } from '../../reproduce/correct';
+import { correctLease, correctOutput, denial, type Correct } from '../../reproduce/correct';
 import { Undecided } from '../../stage';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
@@ -249,7 +249,10 @@ export function correctOf(
 ): Correct {
   if (rejection !== undefined)
     return { type: 'rejection', texts: errorTexts[rejection.ground] ?? rejection.errors };
-  if (value === undefined || !keyRequests.includes(exchange.request.f)) return { type: 'served' };
+  const { request } = exchange;
+  if (request.f === 'leaseTimeToLive' && value !== undefined)
+    return correctLease(value, state.ttls[request.value.lease], toStore);
+  if (value === undefined || !keyRequests.includes(request.f)) return { type: 'served' };
   return correctOutput(value, toStore, hasGaps ? undefined : state.kv.revision);
 }
 
