@@ -29,7 +29,7 @@ interface SendOptions {
 export type OnCompleted = (outcome: RequestOutcome<unknown>) => void;
 
 /** Fields to omit. Observed requests end up in reports, which must not contain credentials. */
-const omittedFields = ['header', 'password', 'hashedPassword', 'token'];
+export const omittedFields = ['header', 'password', 'hashedPassword', 'token'];
 
 export class Observers {
   private readonly observers = new Set<RequestObserver>();

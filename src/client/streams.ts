@@ -98,13 +98,14 @@ export function streamedRange(
     stream.on('data', ({ rangeResponse }: RangeStreamResponse) => {
       if (rangeResponse === undefined) return;
       for (const kv of rangeResponse.kvs) kvs.push(kv);
-      if (rangeResponse.header !== undefined) finalChunk = rangeResponse;
+      // Kubernetes takes the first header, and `count` and `more` from the last chunk.
+      finalChunk = { ...rangeResponse, header: finalChunk?.header ?? rangeResponse.header };
     });
     stream.on('error', (error: ServiceError) => {
       resolve(failure(error.code, error.details, sent()));
     });
     stream.on('end', () => {
-      if (finalChunk !== undefined) resolve(ok({ ...finalChunk, kvs }));
+      if (finalChunk?.header !== undefined) resolve(ok({ ...finalChunk, kvs }));
       else resolve(failure(Status.UNKNOWN, 'the stream ended without a header', sent()));
     });
     stream.write(request);
