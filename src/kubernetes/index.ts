@@ -4,6 +4,6 @@ export type { Draw } from './draw';
 export { trustsProgress, Informer } from './informer';
 export { HEALTH_KEY, resourceRange, resources, ROOT } from './objects';
 export { ObjectReader } from './reader';
-export type { KubernetesClient, KubernetesRequest } from './requests';
+export { KUBERNETES_VERSIONS, type KubernetesClient, type KubernetesRequest } from './requests';
 export { expandValue, shortenValue } from './values';
 export { ObjectWriter } from './writer';

@@ -15,12 +15,20 @@ export interface InformerOptions {
   readonly limit: number;
   /** Whether to request progress notifications, as the watch cache does. */
   readonly wantsProgress: boolean;
+  /** Whether to stream the list, as Kubernetes does since 1.37. Default false. */
+  readonly isStream?: boolean;
+  /** Whether to ask for previous values; the watch cache of 1.38 does not. Default true. */
+  readonly wantsPrevious?: boolean;
 }
 
 /** Whether Kubernetes trusts the progress notifications of this etcd version. */
 export function trustsProgress(version: string): boolean {
+  const [, release, suffix] = /^\s*v?(\d+\.\d+\.\d+)([-+]\S+)?\s*$/.exec(version) ?? [];
+  if (release === undefined) return false;
+  // A pre-release comes before its release.
+  const orderMin = suffix?.startsWith('-') ? 1 : 0;
   const isAtLeast = (minimum: string): boolean =>
-    version.localeCompare(minimum, 'en', { numeric: true }) >= 0;
+    release.localeCompare(minimum, 'en', { numeric: true }) >= orderMin;
   return isAtLeast('3.5.13') || (isAtLeast('3.4.31') && !isAtLeast('3.5.0'));
 }
 
@@ -46,9 +54,9 @@ export class Informer {
 
   /** Returns the request for the watch that follows the list. */
   watch(): WatchRequest {
-    const { interval, wantsProgress } = this.options;
+    const { interval, wantsProgress, wantsPrevious = true } = this.options;
     const progress = wantsProgress ? { progressNotify: true } : {};
-    const previous = interval.end === undefined ? {} : { prevKv: true };
+    const previous = interval.end === undefined || !wantsPrevious ? {} : { prevKv: true };
     return { ...interval, revision: this.revision + 1, ...previous, ...progress };
   }
 
@@ -65,6 +73,6 @@ export class Informer {
 
   relist(): void {
     this.revision = 0;
-    this.pages = new PagedList(this.options);
+    this.pages = new PagedList({ ...this.options, isStream: this.pages.isStream });
   }
 }

@@ -61,6 +61,9 @@ it.each([0, 1, 2, 5, 500])('a paged list gets all keys at one revision: limit %i
 it('progress notifications are trusted only from etcd 3.4.31 and 3.5.13 on', () => {
   const versions = ['3.4.0', '3.4.30', '3.4.31', '3.5.0', '3.5.12', '3.5.13', '3.10.0'];
   expect(versions.filter(trustsProgress)).toEqual(['3.4.31', '3.5.13', '3.10.0']);
+  expect(['dev', '3.6', '3.5.13-rc.0', 'v3.6.0-rc.1'].filter(trustsProgress)).toEqual([
+    'v3.6.0-rc.1',
+  ]);
 });
 
 describe('an informer', () => {
@@ -76,6 +79,17 @@ describe('an informer', () => {
     expect(informer.watch()).toMatchObject({ revision: 10, prevKv: true, progressNotify: true });
     informer.onWatchResponse({ rev: 20, events: [], isProgress: true });
     expect(informer.watch().revision).toBe(21);
+  });
+
+  it.each([
+    ['unimplemented: unknown method', 'range'],
+    ['unknown: unsupported', 'rangeStream'],
+  ])('follows the error "%s" of a stream with a %s', (error, f) => {
+    const options = { interval: resourceRange('pods'), limit: 3, wantsProgress: true };
+    const informer = new Informer({ ...options, isStream: true, wantsPrevious: false });
+    informer.observe({ type: 'fail', error });
+    expect(informer.next()!.f).toBe(f);
+    expect(informer.watch().prevKv).toBeUndefined();
   });
 
   it('lists again from the beginning when its list or its watch was compacted', () => {

@@ -4,7 +4,7 @@
  */
 import type { RangeOutput, RecordedCompletion } from '../history';
 import type { Interval } from './objects';
-import { isCompacted, type KubernetesRequest } from './requests';
+import { isCompacted, isUnimplemented, type KubernetesRequest } from './requests';
 
 export interface PagesOptions {
   readonly interval: Pick<Interval, 'key'> & Partial<Interval>;
@@ -12,26 +12,28 @@ export interface PagesOptions {
   readonly limit: number;
   /** The revision to read at. Default: the latest. */
   readonly revision?: number;
-  /** Whether to request the pages as streams. Default false. */
+  /** Whether to request the pages as streams, until the store says it has none. Default false. */
   readonly isStream?: boolean;
 }
 
 export class PagedList {
   /** Revision shared by all pages of the list; 0 until the first page arrives. */
   revision: number;
+  isStream: boolean;
   private nextKey: string;
   private hasMore = true;
 
   constructor(private readonly options: PagesOptions) {
     this.revision = options.revision ?? 0;
+    this.isStream = options.isStream ?? false;
     this.nextKey = options.interval.key;
   }
 
   /** Returns the request for the next page; undefined when the list is complete. */
   next(): KubernetesRequest | undefined {
-    const { interval, limit, isStream = false } = this.options;
+    const { interval, limit } = this.options;
     if (!this.hasMore) return undefined;
-    const { revision } = this;
+    const { revision, isStream } = this;
     const { end } = interval;
     const value = { ...(end && { end }), limit, ...(revision > 0 ? { revision } : {}) };
     return { f: isStream ? 'rangeStream' : 'range', key: this.nextKey, value };
@@ -39,15 +41,19 @@ export class PagedList {
 
   /** Handles a page response. Returns false if the list must be abandoned. */
   observe(completion: RecordedCompletion): boolean {
+    if (this.isStream && isUnimplemented(completion)) {
+      this.isStream = false;
+      return true;
+    }
     const isFirstPage = this.nextKey === this.options.interval.key;
     if (isCompacted(completion) && !isFirstPage) {
       this.revision = 0;
       return true;
     }
     if (completion.type !== 'ok') return false;
-    const { kvs, count } = completion.value as RangeOutput;
+    const { kvs, count, more } = completion.value as RangeOutput;
     if (this.revision === 0) this.revision = completion.rev ?? 0;
-    this.hasMore = kvs.length > 0 && kvs.length < count;
+    this.hasMore = kvs.length > 0 && (this.isStream ? more : kvs.length < count);
     this.nextKey = `${kvs.at(-1)?.key}\0`;
     return this.revision > 0;
   }

@@ -6,7 +6,7 @@ import { op, type RecordedCompletion } from '../history';
 import { pick, weighted, type Draw } from './draw';
 import { absentKeyOf, resourceRange, namespaceRange, HEALTH_KEY, resources } from './objects';
 import { PagedList } from './pages';
-import { get, type KubernetesClient, type KubernetesRequest } from './requests';
+import { get, isUnimplemented, type KubernetesClient, type KubernetesRequest } from './requests';
 
 const pageSizes = [0, 1, 3, 3, 500, 500];
 /** Maximum number of revisions by which a list at a past revision goes back. */
@@ -44,7 +44,7 @@ export class ObjectReader implements KubernetesClient {
 
   observe({ f }: KubernetesRequest, completion: RecordedCompletion): void {
     if (completion.type === 'ok') this.revision = Math.max(this.revision, completion.rev ?? 0);
-    if (f === 'rangeStream' && completion.error?.startsWith('unimplemented') === true) {
+    if (f === 'rangeStream' && isUnimplemented(completion)) {
       this.listsUntilRetry = LISTS_BEFORE_RETRY;
     }
     if (this.pages?.observe(completion) === false) this.pages = undefined;
@@ -52,7 +52,8 @@ export class ObjectReader implements KubernetesClient {
 
   private list(revision = 0): KubernetesRequest {
     const { draw } = this;
-    const isStream = this.listsUntilRetry === 0 && draw(3) === 0;
+    // Since 1.37, only the pages of a list with a selector are not streamed.
+    const isStream = this.listsUntilRetry === 0 && draw(2) === 0;
     if (this.listsUntilRetry > 0) this.listsUntilRetry -= 1;
     const interval = draw(8) === 0 ? namespaceRange : resourceRange(pick(draw, resources));
     const limit = pick(draw, pageSizes);

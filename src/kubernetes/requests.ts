@@ -4,6 +4,9 @@
  */
 import { op, type RecordedCompletion, type RequestOf, type TxnOutput } from '../history';
 
+/** The releases whose requests the profile sends. */
+export const KUBERNETES_VERSIONS: readonly string[] = ['1.36', '1.37', '1.38'];
+
 /** A request, in the form that workloads pass to a client. */
 export interface KubernetesRequest {
   readonly f: 'txn' | 'range' | 'rangeStream' | 'leaseGrant' | 'compact';
@@ -53,4 +56,8 @@ export function txnOutputOf({ type, value }: RecordedCompletion): TxnOutput | un
 
 export function isCompacted({ type, error = '' }: RecordedCompletion): boolean {
   return type === 'fail' && error.includes('compacted');
+}
+
+export function isUnimplemented({ error = '' }: RecordedCompletion): boolean {
+  return error.startsWith('unimplemented');
 }

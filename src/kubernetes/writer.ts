@@ -17,6 +17,7 @@ import {
   txnOutputOf,
   create,
   get,
+  isUnimplemented,
   remove,
   update,
   type KubernetesClient,
@@ -74,7 +75,7 @@ export class ObjectWriter implements KubernetesClient {
     const { f, key } = request;
     if (f === 'leaseGrant') {
       const { lease: id } = (completion.value ?? {}) as Partial<LeaseGrantOutput>;
-      this.hasLeases = completion.error?.startsWith('unimplemented') !== true;
+      this.hasLeases = !isUnimplemented(completion);
       this.lease = id === undefined ? undefined : { id, left: EVENTS_PER_LEASE };
     } else if (f === 'range' && completion.type === 'ok') {
       this.modRevisions.set(key!, (completion.value as RangeOutput).kvs[0]?.mod ?? 0);

@@ -44,7 +44,10 @@ const olderShapes = [
   'range key rangeEnd revision',
 ];
 
-export const kubernetesShapes: readonly string[] = [...shapesOf137, ...olderShapes];
+/** The watch cache of 1.38, according to its source. */
+const shapesOf138 = ['watch createRequest{key progressNotify rangeEnd startRevision} (hasleader)'];
+
+export const kubernetesShapes: readonly string[] = [...shapesOf138, ...shapesOf137, ...olderShapes];
 
 /** The key ranges in that recording. None spans two resources. */
 export const kubernetesRanges: readonly string[] = [

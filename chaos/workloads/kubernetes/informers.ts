@@ -5,6 +5,8 @@
  * watches the key in which Kubernetes records the compacted revision.
  */
 import { OperationClient } from '../../../src/client';
+import { getsProgressRequests } from '../../../src/client/progressSupport';
+import { WatchReader } from '../../../src/client/watchReader';
 import type { RecordedCompletion, WatchLog } from '../../../src/history';
 import {
   COMPACTION_KEY,
@@ -54,6 +56,8 @@ class InformerSlot extends Watcher<WatchingOptions> {
   private readonly wantsProgress: boolean;
   private informer: Informer;
   private log: OpenLog | undefined;
+  private reader = new WatchReader();
+  private trustsProgress: boolean | undefined;
   private progressTimer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -75,7 +79,7 @@ class InformerSlot extends Watcher<WatchingOptions> {
   isUpTo(revision: number): boolean {
     if (this.isCompactionWatch) return true;
     if (this.stream === undefined || this.informer.revision >= revision) return true;
-    this.stream.requestProgress();
+    if (this.trustsProgress) this.stream.requestProgress();
     return false;
   }
 
@@ -85,7 +89,15 @@ class InformerSlot extends Watcher<WatchingOptions> {
       return new Informer({ interval: { key: COMPACTION_KEY }, limit: 0, wantsProgress });
     }
     const interval = resourceRange(random.pick(resources));
-    return new Informer({ interval, limit: random.pick(pageLimits), wantsProgress });
+    // Half of the informers are those of the newest Kubernetes, and half those of the oldest.
+    const isNewest = random.chance(0.5);
+    return new Informer({
+      interval,
+      limit: random.pick(pageLimits),
+      wantsProgress,
+      isStream: isNewest,
+      wantsPrevious: !(isNewest && wantsProgress),
+    });
   }
 
   protected async takeTurn(stop: AbortSignal): Promise<void> {
@@ -107,10 +119,14 @@ class InformerSlot extends Watcher<WatchingOptions> {
 
   /** Watches until the stream ends or its time is up. Stopping the informer does not close it. */
   private async runWatch(stop: AbortSignal): Promise<void> {
-    const { random } = this;
+    const { random, client, endpoint } = this;
+    this.trustsProgress ??= await getsProgressRequests(client, { endpoint });
+    if (stop.aborted) return;
+    this.reader = new WatchReader();
     const ended = this.openStream(!this.isCompactionWatch);
     const poll = (): void => this.stream?.requestProgress();
-    if (this.wantsProgress) this.progressTimer = setInterval(poll, PROGRESS_MS);
+    if (this.wantsProgress && this.trustsProgress)
+      this.progressTimer = setInterval(poll, PROGRESS_MS);
     this.log = this.newLog(this.informer.watch());
     this.create(this.log.request);
     await pause(random.around(STREAM_MS), AbortSignal.any([ended, stop]));
@@ -121,10 +137,12 @@ class InformerSlot extends Watcher<WatchingOptions> {
     await pause(random.around(RETRY_MS), stop);
   }
 
-  protected onResponse(response: StreamResponse, ended: AbortController): void {
+  protected onResponse(message: StreamResponse, ended: AbortController): void {
+    const response = this.reader.read(message);
+    if (response === undefined) return;
     const recorded = responseOf(response, this.options.scope, this.options.clock(), shortenValue);
     if (response.created) this.log!.created ??= recorded.rev;
-    if (response.created && !response.canceled && recorded.events.length === 0) return;
+    if (response.created && !response.canceled) return;
     this.log!.responses.push(recorded);
     if (!this.informer.onWatchResponse(recorded)) ended.abort();
   }

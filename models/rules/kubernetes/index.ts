@@ -25,7 +25,7 @@ export function checkKubernetes(subject: RuleInput): readonly RuleResult[] {
     !isNewest && compactedBefore(operation.return) > revision;
   return [
     ...checkWatchCache(subject, ledger, compactedBefore),
-    checkPages(ledger, mayBeCompacted),
+    checkPages(operations, ledger, mayBeCompacted),
     checkObjectRevisions(operations, faults, ledger),
     checkGuards(ledger),
     checkObjectLeases(ledger, subject),

@@ -1,6 +1,8 @@
 /** Checks that each page of a list is a snapshot, and that its pages contain each object once. */
 
-import { blame, checkEach, defineRule, type RuleResult, type Violation } from '../rule';
+import { groupBy } from '../../../src/basics/lists';
+import type { Operation } from '../../../src/history';
+import { blame, checkEach, defineRule, ruleResult, type RuleResult, type Violation } from '../rule';
 import { contradicts, describeLedgerChange, type LedgerChange, type ObjectLedger } from './ledger';
 import { nameOfView, viewCoversKey, type ObjectView } from './requests';
 import { findingKinds } from '../../findingKinds';
@@ -20,9 +22,13 @@ const durableRule = defineRule({
   onLoss: 'counts',
 });
 const NO_LISTS = 'no list succeeded';
+/** Any gRPC code but those of a lost request, and of a revision that is gone. */
+const REJECTION = /^(?!unavailable|deadlineExceeded|cancelled|outOfRange)\w+:/;
+const REJECTED_STREAMS_MIN = 10;
 
 /** Checks the pages of lists, except those whose revision may have been compacted. */
 export function checkPages(
+  operations: readonly Operation[],
   ledger: ObjectLedger,
   mayBeCompacted: (view: ObjectView) => boolean,
 ): RuleResult {
@@ -32,7 +38,25 @@ export function checkPages(
     findMalformedList(view) ??
     wrongCount(view, nextPages) ??
     findSnapshotMismatch(view, ledger)?.violation;
-  return checkEach(pagesRule, views, NO_LISTS, findMismatch);
+  const result = checkEach(pagesRule, views, NO_LISTS, findMismatch);
+  if (result.verdict !== 'ok') return result;
+  return ruleResult(pagesRule, views.length, findRejectedStreams(operations));
+}
+
+/** A fault can fail any list, so a stream counts only if its client's next request was served. */
+function findRejectedStreams(operations: readonly Operation[]): Violation | undefined {
+  const streams = operations.filter(({ f }) => f === 'rangeStream');
+  if (streams.some(({ outcome, error }) => outcome === 'ok' || error?.startsWith('unimplemented')))
+    return undefined;
+  const rejected = [...groupBy(operations, ({ process }) => process).values()].flatMap((own) =>
+    own.filter(
+      ({ f, error = '' }, i) =>
+        f === 'rangeStream' && REJECTION.test(error) && own[i + 1]?.outcome === 'ok',
+    ),
+  );
+  if (rejected.length < REJECTED_STREAMS_MIN) return undefined;
+  const why = `every streamed list failed (${rejected[0]!.error})`;
+  return blame(`${why}; Kubernetes falls back to Range only after "unimplemented"`, rejected[0]);
 }
 
 export function checkDurable(ledger: ObjectLedger): RuleResult {
@@ -47,7 +71,7 @@ function violationOf(view: ObjectView, why: string, earlier?: ObjectView): Viola
 /** Finds a list response that is inconsistent in itself. */
 export function findMalformedList(view: ObjectView): Violation | undefined {
   const { key, end, limit, output } = view;
-  const { kvs, count } = output;
+  const { kvs, count, more } = output;
   if (limit > 0 && kvs.length > limit) {
     return violationOf(view, `has ${kvs.length} objects, but the limit was ${limit}`);
   }
@@ -65,6 +89,9 @@ export function findMalformedList(view: ObjectView): Violation | undefined {
   if (count === undefined) return undefined;
   if (count < kvs.length) return violationOf(view, `counts ${count} objects but has ${kvs.length}`);
   const isTruncated = limit > 0 && kvs.length === limit;
+  // Kubernetes continues a streamed list by this field, and any other by its count.
+  if (isTruncated && view.operation.f === 'rangeStream' && Boolean(more) !== count > limit)
+    return violationOf(view, `has ${limit} of ${count} objects, but "more" is ${Boolean(more)}`);
   if (isTruncated || count === kvs.length) return undefined;
   return violationOf(view, `reports a count of ${count} but lists ${kvs.length}, without a limit`);
 }
