@@ -294,8 +294,14 @@ export const objectList = op.range('objects/', { end: 'objects0' });
 const objectKey = fc.constantFrom('objects/a', 'objects/a', 'objects/b', 'objects/c');
 const recent = fc.constantFrom(-1, -1, -2, -3);
 
-const listOf = (key: string, options: object): Request =>
+const listOf = (key: string, options: object): typeof objectList =>
   op.range(key, { ...objectList.value, ...oracle.withoutDefaults(options) });
+
+/** Kubernetes streams a list since 1.37, unless it is a page with a selector. */
+const bothLists = (key: string, options: object): readonly Request[] => [
+  listOf(key, options),
+  { ...listOf(key, options), f: 'rangeStream' },
+];
 
 /** Generates the reads and guarded writes of a Kubernetes API server. */
 export const objectRequests: Requests = fc
@@ -305,7 +311,7 @@ export const objectRequests: Requests = fc
       ...[1, 2].flatMap(() => [create(name, text), update(name, mod, text)]),
       remove(name, mod),
       op.range(name),
-      listOf(objectList.key, { limit }),
+      ...bothLists(objectList.key, { limit }),
       listOf(objectList.key, { countOnly: true }),
     ),
   );
@@ -316,8 +322,8 @@ export const pastObjectReads: Requests = fc
   .chain(([name, at, limit]) =>
     fc.constantFrom<Request>(
       op.range(name, { revision: at }),
-      listOf(objectList.key, { limit, revision: at }),
-      listOf(`${name}\0`, { limit: limit + 1, revision: at }),
+      ...bothLists(objectList.key, { limit, revision: at }),
+      ...bothLists(`${name}\0`, { limit: limit + 1, revision: at }),
     ),
   );
 
@@ -333,11 +339,12 @@ export const leasedObjects: Requests = fc
     fc.constantFrom<Request>(create(name, text, id), update(name, mod, text, id)),
   );
 
-/** A watch of Kubernetes always names its first revision. */
+/** A watch of Kubernetes always names its first revision. The cache of 1.38 omits `prevKv`. */
 export const objectWatches: Requests = fc
-  .tuple(recent, fc.boolean(), fc.option(objectKey, { freq: 2 }))
-  .map(([at, progressNotify, name]) => {
+  .tuple(recent, fc.boolean(), fc.option(objectKey, { freq: 2 }), fc.boolean())
+  .map(([at, progressNotify, name, isNewest]) => {
     const range = name === null ? { ...objectList.value, progressNotify } : {};
-    const options = oracle.withoutDefaults({ ...range, prevKv: true, revision: at });
+    const prevKv = !(isNewest && progressNotify && name === null);
+    const options = oracle.withoutDefaults({ ...range, prevKv, revision: at });
     return { f: 'watch', key: name ?? objectList.key, value: options };
   });

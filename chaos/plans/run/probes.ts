@@ -156,6 +156,7 @@ export class Probes {
     const { scene, watches } = this;
     const stream = this.newKey();
     const { notifiesOften } = this.limits;
+    if (!notifiesOften && !(await scene.sender.requestsProgress(member))) return;
     // Kubernetes requests progress only for the watch of a folder that asked for notifications.
     const progressNotify = notifiesOften || scene.sender.isKubernetes;
     const value = { end: `${stream}0`, stream, progressNotify };

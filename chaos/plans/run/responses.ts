@@ -97,7 +97,7 @@ function symptomsOf(exchange: Exchange, outcome: Outcome, settings: Settings): r
 
 /** The end of a watch or of a stream has no code. Kubernetes reads only one error. */
 function hasErrorCode({ f }: Request, text: string, { options }: Settings): boolean {
-  if (options.isKubernetes) return f === 'range' && text.includes(COMPACTED);
+  if (options.isKubernetes) return f.startsWith('range') && text.includes(COMPACTED);
   return f !== 'watch' && f !== 'renew';
 }
 
@@ -122,7 +122,7 @@ function symptomOfHeader(
   if (keyRequests.includes(request.f)) {
     const isRead = request.f === 'range' && actual > 0;
     if (isRead && request.value.serializable && actual < expected) return undefined;
-    if (hasGaps && (actual > expected || (options.isKubernetes && request.f === 'range')))
+    if (hasGaps && (actual > expected || (options.isKubernetes && request.f.startsWith('range'))))
       return undefined;
   } else if (hasGaps || !isAlone || (actual === 0 && !otherWrites.includes(request.f)))
     return undefined;
@@ -151,9 +151,14 @@ export function objectOf({ key, value, mod }: EtcdKeyValue): EtcdKeyValue {
 }
 
 /** Keeps only the fields of a response that a Kubernetes API server reads. */
-function asKubernetesReads(request: Request, output: EtcdOutput): object {
-  const isCount = request.f === 'range' && request.value.countOnly;
-  if ('kvs' in output) return { ...output, kvs: isCount ? [] : output.kvs.map(objectOf) };
+export function asKubernetesReads(request: Request, output: EtcdOutput): object {
+  if ('kvs' in output && (request.f === 'range' || request.f === 'rangeStream')) {
+    const { countOnly, keysOnly, end } = request.value;
+    if (countOnly) return { count: output.count };
+    if (keysOnly) return { kvs: output.kvs.map(({ key }) => ({ key, value: '' })) };
+    const kvs = output.kvs.map(objectOf);
+    return end ? { ...output, kvs } : { kvs, more: output.more };
+  }
   if (!('results' in output)) return output;
   const { succeeded, results } = output;
   return { succeeded, kvs: succeeded ? [] : kvsOf(results[0]).map(objectOf) };

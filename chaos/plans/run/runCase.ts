@@ -301,6 +301,7 @@ class Case {
       case 'fill':
         return this.requester.fill();
       case 'progress':
+        if (!(await scene.sender.requestsProgress(members.serving[0]))) return undefined;
         if (watches.all.length > 0) scene.lines.push('request progress on every watch stream');
         return watches.requestProgress();
       case 'unwatch':

@@ -24,6 +24,7 @@ import {
   type RequestOptions,
   type RequestOutcome,
 } from '../../../src/client';
+import { getsProgressRequests } from '../../../src/client/progressSupport';
 import { mapOutcome } from '../../../src/client/outcome';
 import { mapFields, op, type EtcdRequest, type OutputOf } from '../../../src/history';
 import { hasResponse } from '../../stage';
@@ -78,6 +79,7 @@ export class Sender {
   private revisionOffset = 0;
   /** The ids that the store has chosen for the leases of the plan. */
   private readonly chosenLeases = new Map<string, string>();
+  private trustsProgress: boolean | undefined;
 
   /** With `isKubernetes`, requests get the form in which an API server sends them. */
   constructor(
@@ -105,6 +107,12 @@ export class Sender {
   /** A token names a Raft index, and a restored etcd would wait until it reaches that again. */
   forgetTokens(): void {
     this.tokens.clear();
+  }
+
+  /** Kubernetes sends no progress request to a version whose notifications it distrusts. */
+  async requestsProgress(endpoint = 0): Promise<boolean> {
+    if (!this.isKubernetes) return true;
+    return (this.trustsProgress ??= await getsProgressRequests(this.client, { endpoint })) ?? false;
   }
 
   /** Makes this revision of the store the first one of the plan. */
@@ -242,6 +250,10 @@ export class Sender {
           return this.grantAnyId(request.value, options);
         const sent = this.isKubernetes ? asKubernetesSends(request) : request;
         const outcome = await client.send(sent, { ...options, namespace });
+        if (this.isKubernetes && sent.f === 'rangeStream' && outcome.type !== 'ok')
+          return outcome.code === 'unimplemented'
+            ? this.dispatch({ ...sent, f: 'range' }, options)
+            : withoutFallback(outcome);
         return mapOutcome(outcome, (output) => comparable(request, output));
       }
     }
@@ -380,6 +392,12 @@ function alarmRaisedBy(request: Call['request']): 'NOSPACE' | 'CORRUPT' | undefi
   if (request.f === 'alarmRaise') return request.value.alarm;
   const needsSpace = ['put', 'txn', 'leaseGrant'].includes(request.f);
   return needsSpace ? 'NOSPACE' : undefined;
+}
+
+/** To Kubernetes, an error that only says "unsupported" is a failed list like any other. */
+function withoutFallback({ reason, ...failure }: Failure): Failure {
+  if (reason === 'unsupported') return { ...failure, type: 'fail' };
+  return { ...failure, ...(reason && { reason }) };
 }
 
 /** A get of Kubernetes has a limit, and it does not wait for a compaction. */

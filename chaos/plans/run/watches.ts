@@ -201,7 +201,7 @@ export class Watches implements Disposable {
     return { ...outcome, ...('error' in outcome && reasonIn(outcome.error)) };
   }
 
-  /** Kubernetes always asks for previous values, and gets the first revision from a read. */
+  /** Only the watch cache can do without previous values. The first revision comes from a read. */
   private async asKubernetesSends(
     { value }: WatchRequest,
     { endpoint = 0 }: RequestOptions,
@@ -211,7 +211,7 @@ export class Watches implements Disposable {
       : await this.scene.sendPlanned(endpoint, op.range('objects'));
     return {
       ...value,
-      prevKv: true,
+      prevKv: value.prevKv === true || !value.progressNotify,
       ...(read?.type === 'served' && { revision: read.revision + 1 }),
     };
   }
