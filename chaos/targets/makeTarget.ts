@@ -79,6 +79,8 @@ type SharedOption =
 
 /** The cluster options that a test requests. A target ignores those it does not support. */
 export interface TargetOptions extends VersionedOptions, Pick<EtcdProcessOptions, SharedOption> {
+  /** Whether a cluster file gets one member, if its templates allow that. Default false. */
+  readonly triesAlone?: boolean;
   /** Applied entries between snapshots. Default: the store's own setting. */
   readonly snapshotCount?: number;
   /** Log entries kept for slow followers, if the target can configure that. */

@@ -47,7 +47,12 @@ export interface ClusterFileOptions extends Pick<
   readonly clientTls?: TlsOptions | undefined;
   /** The value of `{flags}` in the command. Default none. */
   readonly flags?: readonly string[];
+  /** Whether to start one member, if the templates name no other. Default false. */
+  readonly triesAlone?: boolean;
 }
+
+/** A member that is not ready by itself after this time is taken to wait for its peers. */
+const ALONE_READY_SECONDS = 10;
 
 const allowMissing = { throwIfNoEntry: false } as const;
 
@@ -117,10 +122,24 @@ function validateTemplates(document: ClusterDocument): void {
   }
 }
 
+/** Returns the document unchanged if a template names a second member. */
+function withOneMember(document: ClusterDocument): ClusterDocument {
+  const readySeconds = Math.min(document.readySeconds, ALONE_READY_SECONDS);
+  const alone = { ...document, members: 1, readySeconds };
+  try {
+    validateTemplates(alone);
+    return alone;
+  } catch (error) {
+    if (error instanceof TemplateError) return document;
+    throw error;
+  }
+}
+
 export function clusterFromFile(options: ClusterFileOptions): Cluster {
-  const document = readClusterFile(options.file);
-  if ('urls' in document)
+  const written = readClusterFile(options.file);
+  if ('urls' in written)
     throw new ClusterFileError(`${options.file}: describes a running store, not how to start one`);
+  const document = options.triesAlone ? withOneMember(written) : written;
   const { companions, members, name, readySeconds } = document;
   const environment = { ...document.environment, ...options.environment };
   const { file, directory, disks, diskBytes, fakeClock, fileCalls, messages } = options;
