@@ -2,7 +2,7 @@
 
 /**
  * `differs`: it is not as in etcd, but violates no document. `unsupported`: the store rejects the
- * request. `wrong` includes a crash.
+ * request. `wrong` includes a crash and an internal error.
  */
 export type ApiResult = 'works' | 'differs' | 'unsupported' | 'wrong' | 'noResponse' | 'notTested';
 
@@ -43,6 +43,8 @@ export interface ApiTableRow {
   readonly isOptional?: true;
   /** The result of the baseline. Set by `--baseline`. */
   readonly before?: ApiResult;
+  /** The requests and responses. Set by `--only`. */
+  readonly trace?: readonly string[];
 }
 
 /** A hang or a crash that no single row causes. */
@@ -60,6 +62,8 @@ export interface ApiRows {
   /** The version that the store reports; empty if it reports none. */
   readonly version: string;
   readonly profile: 'etcd' | 'kubernetes';
+  /** For that profile: the releases of Kubernetes whose requests were sent. */
+  readonly kubernetesVersions?: readonly string[];
   readonly findings: readonly ApiTableRow[];
   readonly incidents: readonly ApiIncident[];
   /** Why rows were left untested that the target would have allowed. */

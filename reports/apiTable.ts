@@ -61,6 +61,10 @@ function titleOf(api: ApiTable): string {
   return `${capitalized(apiNames[api.profile])} on ${storeOf(api)}`;
 }
 
+function coverageOf({ kubernetesVersions: versions }: ApiTable): string | undefined {
+  return versions && `The rows cover Kubernetes ${listed(versions)}`;
+}
+
 function changesOf({ baseline, sinceRecord = baseline, doubt }: ApiTable): Changes {
   return sinceRecord ? { baseline: sinceRecord, doubt } : {};
 }
@@ -78,6 +82,7 @@ function summaryOf(api: ApiTable): readonly string[] {
       ({ observed, known }) =>
         `No single row causes this: ${observed}${known ? `; known: ${known}` : ''}`,
     ),
+    coverageOf(api),
     stopReason && `Not all rows were tested: ${stopReason}`,
     knownCount > 0 && `Accepted as known: ${counted(knownCount, 'failed row')}`,
     before.length > 0 && `The baseline: ${tally(before)}`,
@@ -109,7 +114,8 @@ function areasOf({ findings }: ApiTable): readonly (readonly [string, readonly A
 /** Says what works and, if it `isFull`, in which areas. */
 export function apiOverview(api: ApiTable, isFull = true): readonly string[] {
   const counts = `In ${apiNames[api.profile]}, ${tally(api.findings.map(({ result }) => result))}`;
-  if (!isFull) return [`${counts}.`];
+  const coverage = api.kubernetesVersions ? ` ${coverageOf(api)}.` : '';
+  if (!isFull) return [`${counts}.${coverage}`];
   const areas = areasOf(api).map(([area, rows]) => {
     return `${area} ${rows.filter(({ result }) => result === 'works').length} of ${rows.length}`;
   });
@@ -121,7 +127,7 @@ export function apiOverview(api: ApiTable, isFull = true): readonly string[] {
       ? []
       : `${capitalized(looks[wanted].label)}: ${listed(titles, NAMED_MAX)}.`;
   });
-  return [`${counts} (${areas.join('; ')}).`, ...failures];
+  return [`${counts} (${areas.join('; ')}).${coverage}`, ...failures];
 }
 
 /** Renders the table for a terminal or a text file, with the failed rows and the summary last. */
@@ -139,6 +145,7 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
     ...rows.flatMap((row) => [
       ...titleLines(row, row.title),
       ...(failed.includes(row) ? [] : noteLines(row)),
+      ...(row.trace ?? []).map((line) => `    ${printable(line)}`),
     ]),
     '',
   ]);

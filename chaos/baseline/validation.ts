@@ -11,7 +11,7 @@ import { mergedRuns } from '../record/recordFile';
 import { resultsOfRecords, type RecordResults } from '../record/results';
 import { buildOf, type Build } from '../run/build';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
-import { validateFully, type Validated } from '../validate/validate';
+import { clustersOf, validateFully, type Validated } from '../validate/validate';
 import { thisMachine } from '../waits/machine';
 import { blameBaseline, type BuildOptions } from './openBuild';
 import { settleAll } from '../waits/wait';
@@ -32,10 +32,12 @@ export interface Validation {
   readonly doubt?: string | undefined;
 }
 
-/** Unlike that of `verify`, this table is made with all members, and with the users of `--auth`. */
+/** Unlike that of `verify`, this table is made with the users of `--auth`. */
 function validatedBuild(choice: TargetChoice, signal: AbortSignal): Build {
+  const makeCluster: Build['makeCluster'] = (directory, options) =>
+    makeTarget(choice, directory, options, signal);
   const table: Build['table'] = async (options) =>
-    validateFully({ ...options, cluster: await makeTarget(choice, options.directory, {}, signal) });
+    validateFully({ ...options, ...(await clustersOf(makeCluster, options.directory)) });
   return { ...buildOf(choice, signal), table };
 }
 

@@ -94,5 +94,5 @@ it('the order of file calls shows a sync that has moved, and ignores those of pl
 });
 
 it('a live cluster gets only the rows', () => {
-  expect(partsOf({ kind: 'endpoints' } as never, 'etcd')).toMatchObject([{ name: 'rows' }]);
+  expect(partsOf({ kind: 'endpoints' } as never, 'etcd')).toMatchObject([{ name: 'table' }]);
 });

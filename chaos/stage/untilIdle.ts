@@ -13,8 +13,6 @@ export interface IdleOptions {
   readonly count: () => number;
   /** Sends a small request to the members involved, and returns whether they responded. */
   readonly ping: () => Promise<boolean>;
-  /** How long that request takes on this store when nothing is busy. Default 0. */
-  readonly pingMs?: number;
   /** The responsive time after which a store that is not idle is `busy`. */
   readonly limitMs: number;
   /** Number of 2.5 s periods without a message after which the store is idle. Default 3. */
@@ -38,7 +36,7 @@ export function untilIdle(options: IdleOptions): Promise<WaitOutcome> {
 
 async function waitInRounds(options: IdleOptions): Promise<WaitOutcome> {
   const { isDone, count, ping, limitMs, rounds = ROUNDS_DEFAULT, signal } = options;
-  const control = new Control(options.pingMs);
+  const control = new Control();
   using time = new ResponsiveTime();
   for (let quietRounds = 0; quietRounds < rounds;) {
     if (time.hasReached(limitMs)) return 'busy';

@@ -1,11 +1,20 @@
 /** How a probe says that its row does not work. Each of these errors ends the probe. */
-import type { WatchEnd } from '../../src/client';
+import { isUnsupported, type WatchEnd } from '../../src/client';
 import { etcdErrors } from '../../src/client/etcdErrors';
 import { noResponseCodes } from '../stage/session';
+
+const internalCodes = ['internal', 'unknown', 'dataLoss'];
+/** A plain error of Go has the code `unknown`, so only its text shows a missing feature. */
+const LACKS = /support|implement/i;
 
 /** A request that the store rejected, or that got no response. */
 export class RequestFailed extends Error {
   readonly isRejection: boolean;
+  /** Whether the store says that it lacks the call or the option. */
+  readonly isUnsupported: boolean;
+  /** Whether the store has failed, as opposed to declining the request. */
+  readonly isInternal: boolean;
+  readonly code: WatchEnd['code'];
   readonly reason: WatchEnd['reason'];
 
   constructor(failure: WatchEnd, prefix = '') {
@@ -14,12 +23,28 @@ export class RequestFailed extends Error {
     const text = code === 'deadlineExceeded' ? 'timed out' : `${code}: ${error || 'no message'}`;
     super(prefix + (isRejection(failure) ? text : `no response (${text})`));
     this.reason = failure.reason;
+    this.code = code;
     this.isRejection = isRejection(failure);
+    this.isUnsupported = isUnsupported(failure) || LACKS.test(error);
+    this.isInternal = internalCodes.includes(code) && !this.isUnsupported;
   }
 }
 
 /** The store has done nothing wrong, but the probe cannot observe its behaviour. */
 export class Untestable extends Error {}
+
+/** A request failed that only prepares the data of a row. */
+export class SetUpFailed extends Untestable {
+  constructor(
+    how: string,
+    readonly code?: WatchEnd['code'],
+  ) {
+    super(`the set-up failed (${how})`);
+  }
+}
+
+/** A watch response has not come although the member serves reads. The API sets no time for it. */
+export class Late extends Error {}
 
 /** Whether the store rejected a request; etcd uses `unavailable` for some rejections too. */
 export function isRejection({ code, error }: WatchEnd): boolean {
@@ -29,7 +54,9 @@ export function isRejection({ code, error }: WatchEnd): boolean {
 /** Returns undefined if the store rejects a request that a row can do without. */
 export function ifSupported<T>(pending: Promise<T>): Promise<T | undefined> {
   return pending.catch((error: Error) =>
-    error instanceof RequestFailed && error.isRejection ? undefined : Promise.reject(error),
+    error instanceof SetUpFailed || (error instanceof RequestFailed && error.isRejection)
+      ? undefined
+      : Promise.reject(error),
   );
 }
 
@@ -45,11 +72,15 @@ export function assertEqual(actual: unknown, expected: unknown, subject?: string
 
 /** Names only the fields that differ, since revisions and ids would change with each table. */
 export function assertAlike(actual: unknown, expected: unknown, difference: string): void {
-  const fields = [...new Set(differingFields(actual, expected, 'all fields'))];
+  const fields = [...new Set(differingFields(actual, expected))];
   assertThat(fields.length === 0, `${difference} in ${fields.join(', ')}`);
 }
 
-function differingFields(one: unknown, other: unknown, name: string): readonly string[] {
+export function differingFields(
+  one: unknown,
+  other: unknown,
+  name = 'all fields',
+): readonly string[] {
   if (!one || !other || typeof one !== 'object' || typeof other !== 'object')
     return one === other ? [] : [name];
   return Object.keys({ ...one, ...other }).flatMap((key) =>

@@ -2,7 +2,8 @@
 import { stageAt } from '../stage/testing';
 import { VirtualMachine } from '../testing/virtualMachine';
 import { Attempts } from './attempts';
-import { RequestFailed } from './assertions';
+import { Late, RequestFailed } from './assertions';
+import type { ProbeContext } from './probeContext';
 import { Validation } from './validation';
 
 it.each([
@@ -50,4 +51,31 @@ it('a row that the machine is too busy for makes the table incomplete', async ()
   await machine.run(validation.run([{ run } as never]));
   expect(validation.outcomes.size).toBe(0);
   expect(validation.busyReason).toContain('too busy');
+});
+
+const failing = (code: RequestFailed['code'], error: string): Promise<void> =>
+  Promise.reject(new RequestFailed({ code, error }));
+
+it.each<[string, string, (ctx: ProbeContext) => Promise<void>]>([
+  ['an internal error', 'wrong', () => failing('internal', 'index out of sync')],
+  ['a missing feature', 'unsupported', () => failing('unknown', 'sorting is not supported')],
+  ['an error in its set-up', 'notTested', (ctx) => ctx.setUp(failing('internal', 'no disk'))],
+  [
+    'a set-up that the store lacks',
+    'unsupported',
+    (ctx) => ctx.setUp(failing('unimplemented', '')),
+  ],
+  ['an event that never comes', 'noResponse', () => Promise.reject(new Late())],
+  [
+    'a slow event',
+    'works',
+    ({ settings }) => (settings.isPatient ? Promise.resolve() : Promise.reject(new Late())),
+  ],
+])('a row with %s has the result %s', async (_, result, run) => {
+  using machine = new VirtualMachine();
+  await using stage = await machine.run(stageAt(1, 'test'));
+  jest.spyOn(stage, 'running', 'get').mockReturnValue([]);
+  const validation = new Validation(stage, new Attempts(stage, 'puts'));
+  await machine.run(validation.run([{ run } as never]));
+  expect([...validation.outcomes.values()]).toMatchObject([{ result }]);
 });

@@ -120,6 +120,7 @@ export const effectsOfRows: Readonly<Record<string, Effects>> = {
   },
   'one response for all changes of a revision': failures('split'),
   'progress on request': failures('no-progress'),
+  'progress does not overtake events': failures('progress'),
   'a client-chosen watch id': failures(
     'hundreds-of-watches',
     'hundreds-of-late-watches',
@@ -184,6 +185,8 @@ export const effectsOfRows: Readonly<Record<string, Effects>> = {
   'a past revision': pastReads,
   'a future revision is rejected': futureReads,
   count_only: counts,
+  'RangeStream (optional)': options('rangeStream'),
+  'the watch cache gets all events without prev_kv (since 1.38)': failures('missed', 'stalled'),
   'an update has the previous object': failures('previous'),
   'a deletion has the previous object, and its own revision': events,
   'only a new object has equal create and mod revisions': failures('creations'),

@@ -3,7 +3,7 @@
  * and each store that the schema generates changes a row, unless it is listed with a reason.
  */
 import { groupBy } from '../../src/basics/lists';
-import { profileNames } from '../workloads/profile';
+import { profileNames, type ProfileName } from '../workloads/profile';
 import {
   generatedStores,
   recording,
@@ -18,6 +18,10 @@ jest.setTimeout(1_800_000);
 
 const benches = Array.from({ length: 4 }, () => new RowBench());
 afterAll(() => Promise.all(benches.map((bench) => bench[Symbol.asyncDispose]())));
+
+/** A bench has one member. `members.system.test.ts` plants the defects of followers. */
+const rowsOnBench = (profile: ProfileName): readonly Row[] =>
+  rowsOf(profile).filter(({ needsFollowers }) => !needsFollowers);
 
 /** Returns the problems of all items. Most of the time is waiting, so the benches share them. */
 async function problemsOf<T>(
@@ -35,26 +39,29 @@ async function problemsOf<T>(
 }
 
 it.each(profileNames)('each row of the profile %s fails on its planted store', async (profile) => {
-  const problems = await problemsOf(rowsOf(profile), async (row, bench) => {
-    const { result, how } = await bench.run(row, profile, () => ({}));
+  const problems = await problemsOf(rowsOnBench(profile), async (row, bench) => {
+    const { result, how } = await bench.run(row, profile, () => ({}), true);
     if (result !== 'works') return `${row.title}: on the correct store, ${how}`;
     const failures = row.isOptional ? ['wrong', 'unsupported'] : ['wrong'];
-    for (const plant of plantsOf(row))
-      if (failures.includes((await bench.run(row, profile, plant)).result)) return undefined;
+    for (const plant of plantsOf(row)) {
+      const planted = await bench.run(row, profile, plant);
+      if (failures.includes(planted.result) || planted.isLate) return undefined;
+    }
     return `${row.title}: no planted store makes it wrong`;
   });
   expect(problems).toEqual([]);
 });
 
 it('each generated store changes a row, or is listed with a reason', async () => {
-  const rows = rowsOf('etcd');
+  const rows = rowsOnBench('etcd');
   const places = new Map(rows.map((row) => [row, new Set<string>()]));
   const problems = await problemsOf(
     rows,
-    async (row, bench) => (await bench.run(row, 'etcd', recording(places.get(row)!))).how,
+    async (row, bench) => (await bench.run(row, 'etcd', recording(places.get(row)!), true)).how,
   );
   expect(problems).toEqual([]);
-  const costOf = ({ isSlow, mayDestroy }: Row): number => (isSlow ? 2 : mayDestroy ? 1 : 0);
+  const costOf = ({ isSlow, mayDestroy, control }: Row): number =>
+    isSlow || control ? 2 : mayDestroy ? 1 : 0;
   const isNoticed = async ({ place, create }: GeneratedStore, bench: RowBench) => {
     const reaching = rows
       .filter((row) => places.get(row)!.has(place))

@@ -9,7 +9,7 @@ import { compactionClaim } from '../../src/kubernetes/compactor';
 import { create, get, remove, update } from '../../src/kubernetes/requests';
 import { COMPACTED } from '../plans/run/expectedErrors';
 import { assertEqual, assertThat, ifSupported, RequestFailed } from './assertions';
-import { expiresInTime, leaseWithKey } from './leaseProbes';
+import { expiresInTime, grantsFullTtl, leaseWithKey } from './leaseProbes';
 import { FAR_AHEAD, modelProbe, readAll } from './modelProbe';
 import { compacting, type Probe, type Probes } from './probe';
 import { FUTURE_ERROR, type ProbeContext } from './probeContext';
@@ -20,6 +20,7 @@ export const EXPIRY = 'create: an object with a TTL expires';
 function expiring(setup: string): Probe['run'] {
   return async (ctx) => {
     if (setup !== '') await ctx.write(setup);
+    ctx.isSettingUp = false;
     await expiresInTime(ctx, 'a', await leaseWithKey(ctx, ctx.shortSeconds));
   };
 }
@@ -64,6 +65,12 @@ export const objectProbes: Probes = {
     category: 'locks',
     isSlow: true,
     run: expiring(''),
+  },
+  'create: a lease has at least the requested TTL': {
+    source: 'apiserver: etcd3/lease_manager.go',
+    basis: EXPIRY,
+    category: 'locks',
+    run: grantsFullTtl,
   },
   'get: a missing object has the current revision': {
     source: 'RunTestConsistentList',
@@ -154,7 +161,7 @@ export const listProbes: Probes = {
     basis: 'a page has the count of all objects',
     run: async (ctx) => {
       const revision = await ctx.write('a=1 b=1 c=1 d=1');
-      await ctx.write('b=2 bb=2');
+      await ctx.write('b=2 bb=2 e=2');
       await ctx.remove('c');
       const page = op.range(`${ctx.key}a\0`, { end: ctx.all.end, limit: 2, revision });
       const { kvs, more, count } = await ctx.send(page);
@@ -197,16 +204,6 @@ export const listProbes: Probes = {
         kvs.map(({ key }) => key.slice(ctx.key.length)),
         ['a', 'b'],
       );
-    },
-  },
-  'RangeStream (optional)': {
-    source: 'apiserver: etcd3/store.go',
-    isOptional: true,
-    run: async (ctx) => {
-      await ctx.write('a=1 b=2 c=3');
-      const pending = ctx.client.rangeStream({ ...ctx.all, limit: 2 }, ctx.options);
-      const { kvs, count } = (await ctx.served(pending)).value;
-      assertEqual(`${ctx.formatKvs(kvs)}, count ${count}`, 'a=1 b=2, count 3');
     },
   },
 };
@@ -264,7 +261,7 @@ export const compactionProbes: Probes = {
     isOptional: true,
     run: async (ctx) => {
       const { version } = (await ctx.served(ctx.client.status(ctx.options))).value;
-      if (/^\d+\.\d+\.\d+/.test(version) && trustsProgress(version)) return;
+      if (trustsProgress(version)) return;
       const error = `with version "${version}", consistent lists bypass the watch cache`;
       throw new RequestFailed({ code: 'unimplemented', error });
     },

@@ -1,5 +1,6 @@
-/** Probes of the watches of a Kubernetes API server: each has a start revision and `prev_kv`. */
+/** Probes of the watches of a Kubernetes API server: each has a start revision. */
 import type { WatchInit } from '../../src/client';
+import { COMPACTED } from '../plans/run/expectedErrors';
 import { assertEqual, assertThat } from './assertions';
 import { replaying } from './eventProbes';
 import { EXPIRY } from './kubernetesProbes';
@@ -57,6 +58,20 @@ export const informerProbes: Probes = {
       await watcher.expect('put a=2', 'delete a', 'put a=3');
       const [update, , creation] = watcher.events.map(({ kv }) => kv.create === kv.mod);
       assertEqual({ update, creation }, { update: false, creation: true });
+    }),
+  },
+  'the watch cache gets all events without prev_kv (since 1.38)': {
+    source: 'apiserver: cacher/lister_watcher.go',
+    basis: 'from a past revision',
+    run: watching(async (ctx, watcher) => {
+      const request = { revision: (await ctx.write('a=1')) + 1, progressNotify: true };
+      await watcher.create(request);
+      await ctx.write('a=2');
+      await ctx.remove('a');
+      await ctx.write('a=3');
+      await watcher.expect('put a=2', 'delete a', 'put a=3');
+      await watcher.create(request);
+      await watcher.complete();
     }),
   },
   'from a past revision': {
@@ -120,9 +135,12 @@ export const informerProbes: Probes = {
       const revision = await ctx.write('a=1');
       await ctx.send({ f: 'compact', value: { revision: await ctx.write('a=2 a=3') } });
       await watcher.create({ revision, prevKv: true });
+      // Of a watch that is rejected at once, etcd's client reads only the reason.
       const isCompacted = (): boolean =>
-        watcher.cancellations.some((one) => one.compactRevision > 0n);
-      await watcher.reaches('the events', () => isCompacted() || watcher.events.length >= 3);
+        watcher.cancellations.some((one) =>
+          one.created ? one.cancelReason === `etcdserver: ${COMPACTED}` : one.compactRevision > 0n,
+        );
+      await watcher.until('the events', () => isCompacted() || watcher.events.length >= 3);
       if (!isCompacted()) await watcher.expect('put a=1', 'put a=2', 'put a=3');
     }),
   },

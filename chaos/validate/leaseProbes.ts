@@ -52,6 +52,15 @@ export async function expiresInTime(
   assertThat(hasLasted, `the key was gone before its TTL of ${ttlSeconds} s had elapsed`);
 }
 
+export async function grantsFullTtl(ctx: ProbeContext): Promise<void> {
+  for (const asked of [LONG_SECONDS / 2, LONG_SECONDS]) {
+    const { ttlSeconds } = await ctx.grant(asked);
+    const how = `grants ${ttlSeconds} s instead of ${asked} s`;
+    assertThat(ttlSeconds > 0, how);
+    if (ttlSeconds < asked) ctx.differs(how, 'Kubernetes');
+  }
+}
+
 const CHOSEN_ID = 'grant with a client-chosen id';
 const SHOWN = 'a key shows its lease';
 const REVOKED = 'the keys of a revoked lease are gone';
@@ -62,6 +71,7 @@ const grantProbes: Probes = {
   [CHOSEN_ID]: {
     source: 'LeaseGrantRequest.ID',
     run: async (ctx) => {
+      ctx.isSettingUp = false;
       assertThat((await ctx.grant()).lease === ctx.leaseId, 'the lease gets another id');
       const written = await ifSupported(ctx.write('a=1', { lease: ctx.leaseId }));
       assertThat(written !== undefined, 'a write with the new lease is rejected');
@@ -80,14 +90,7 @@ const grantProbes: Probes = {
   },
   'a grant has at least the requested TTL': {
     source: 'LeaseGrantResponse.TTL',
-    run: async (ctx) => {
-      for (const asked of [LONG_SECONDS / 2, LONG_SECONDS]) {
-        const { ttlSeconds } = await ctx.grant(asked);
-        const how = `grants ${ttlSeconds} s instead of ${asked} s`;
-        assertThat(ttlSeconds > 0, how);
-        if (ttlSeconds < asked) ctx.differs(how, 'Kubernetes');
-      }
-    },
+    run: grantsFullTtl,
   },
   'a duplicate id is rejected': {
     source: 'ErrLeaseExist',
@@ -248,7 +251,10 @@ const timeProbes: Probes = {
       await renew(ctx, ids[0]!);
       const renewed: string[] = [];
       const onResponse = (lease: string): unknown => renewed.push(lease);
-      const stream = ctx.client.keepAliveStream({ onResponse, onEnd: () => undefined });
+      const stream = ctx.client.keepAliveStream(
+        { onResponse, onEnd: () => undefined },
+        ctx.options,
+      );
       for (const id of ids) stream.renew(id);
       await pollUntil(() => renewed.length >= ids.length, { limitMs: ctx.options.timeoutMs! });
       stream.close();

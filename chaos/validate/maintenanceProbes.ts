@@ -85,7 +85,7 @@ export const maintenanceProbes: Probes = {
       const { version, dbSize } = await statusOf(ctx);
       assertThat(version !== '', 'reports no version');
       if (!/^\d+\.\d+\.\d+/.test(version))
-        ctx.differs(`reports the version "${version}"`, "etcd's client", 'Kubernetes');
+        ctx.differs(`reports the version "${version}"`, "etcd's client");
       assertThat(dbSize > 0n, 'reports a size of 0 bytes');
     },
   },

@@ -134,22 +134,8 @@ export const memberProbes: Probes = {
   'a transfer of leadership to an unknown member is rejected': {
     source: 'ErrBadLeaderTransferee',
     needs: 'ownStore',
-    run: async (ctx) => {
-      const { client, options } = ctx;
-      const leads = async (endpoint: number): Promise<boolean> => {
-        const { header, leader } = (await ctx.served(client.status({ ...options, endpoint })))
-          .value;
-        return header?.memberId === leader;
-      };
-      const endpoint = Math.max(
-        0,
-        (await Promise.all([...client.endpoints.keys()].map(leads))).indexOf(true),
-      );
-      await ctx.rejects(
-        'bad leader transferee',
-        client.moveLeader(UNKNOWN_ID, { ...options, endpoint }),
-      );
-    },
+    run: (ctx) =>
+      ctx.rejects('bad leader transferee', ctx.client.moveLeader(UNKNOWN_ID, ctx.options)),
   },
   'promoting an unknown member is rejected': {
     source: 'ErrMemberNotFound',

@@ -21,6 +21,14 @@ export interface Probe {
   readonly isSummary?: true;
   /** The title of a simpler row. If that is wrong, a failure of this one shows nothing more. */
   readonly basis?: string;
+  /** The title of a row with such requests in plain conditions. Its mismatches are ignored. */
+  readonly control?: string;
+  /** Whether it runs first, to decide if the others run among awkward keys. Default false. */
+  readonly isAboutKeys?: true;
+  /** Whether its responses depend on timing, so that a record leaves them out. Default false. */
+  readonly isConcurrent?: true;
+  /** Whether it is left out for a store with one member. Default false. */
+  readonly needsFollowers?: true;
   /** How severe a wrong result is. Default: as for the other rows of its area. */
   readonly category?: Category;
   /** Whether the profile's clients work without this behaviour. Default false. */

@@ -17,9 +17,19 @@ import {
   type OutputOf,
   type RequestOf,
 } from '../../src/history';
+import type { WireCall } from '../../src/client/wireTap';
+import { trustsProgress } from '../../src/kubernetes';
 import type { Step } from '../plans/format/plan';
 import { COMPACTED, isAmong } from '../plans/run/expectedErrors';
-import { assertThat, ifSupported, isRejection, RequestFailed } from './assertions';
+import {
+  assertThat,
+  ifSupported,
+  isRejection,
+  RequestFailed,
+  SetUpFailed,
+  Untestable,
+} from './assertions';
+import { Audit } from './audit';
 
 /** A behaviour that is not etcd's, although it violates no document. */
 export interface Deviation {
@@ -52,6 +62,14 @@ export interface ProbeSettings {
   readonly hasLogin?: boolean;
   /** The calls, of all rows so far, whose header lacked an id or the term. Default none. */
   readonly headerless?: ReadonlySet<string>;
+  /** The member that gets the requests. Default 0. */
+  readonly endpoint?: number;
+  /** Whether to wait longer for events, because they have been late before. Default false. */
+  readonly isPatient?: boolean;
+  /** The calls of this row so far. Default none. */
+  readonly calls?: readonly WireCall[];
+  /** Observes the client. Default: one that sees no request. */
+  readonly audit?: Audit;
 }
 
 /** The TTL is the one that the store chose. It has begun no earlier than `sentMs`. */
@@ -63,6 +81,9 @@ export class ProbeContext {
   /** Set by a probe that a plan can express, so that `verify` can search from there. */
   plan: readonly Step[] | undefined;
   deviation: Deviation | undefined;
+  /** Whether `write`, `remove` and `grant` only prepare what the row tests. */
+  isSettingUp = true;
+  readonly audit: Audit;
   private readonly writeMode: WriteMode;
   private leaseCount = 0n;
 
@@ -76,7 +97,9 @@ export class ProbeContext {
   ) {
     this.writeMode = settings.writeMode ?? 'puts';
     this.latencyMs = settings.latencyMs ?? 0;
-    this.options = { timeoutMs: TIMEOUT_MS + TRANSFER_ROUND_TRIPS * this.latencyMs };
+    const timeoutMs = TIMEOUT_MS + TRANSFER_ROUND_TRIPS * this.latencyMs;
+    this.options = { timeoutMs, endpoint: settings.endpoint ?? 0 };
+    this.audit = settings.audit ?? new Audit(key, this.isKubernetes);
   }
 
   /** A short TTL that etcd grants, and that outlasts a few requests however slow the store is. */
@@ -110,8 +133,41 @@ export class ProbeContext {
     return (await this.served(this.client.call(method, message, this.options))).value;
   }
 
-  /** Makes the row differ from etcd, unless it turns out to be wrong. */
+  /** Awaits a request whose failure says nothing about the row, unless the store lacks the call. */
+  setUp<T>(pending: Promise<T>): Promise<T> {
+    return pending.catch((error: Error) => {
+      const isRejected = error instanceof RequestFailed && error.isRejection;
+      if (!this.isSettingUp || !isRejected || error.isUnsupported || error.reason === 'blocked')
+        throw error;
+      throw new SetUpFailed(error.message, error.code);
+    });
+  }
+
+  /** Returns a context for each other member that serves clients. */
+  async followers(): Promise<readonly ProbeContext[]> {
+    const { client, key, leaseId, settings, options } = this;
+    const followers: ProbeContext[] = [];
+    for (const endpoint of client.endpoints.keys()) {
+      const status = await client.status({ ...options, endpoint });
+      if (endpoint !== options.endpoint && !(status.type === 'ok' && status.value.isLearner))
+        followers.push(new ProbeContext(client, key, leaseId, { ...settings, endpoint }));
+    }
+    if (followers.length === 0) throw new Untestable('all other members are learners');
+    return followers;
+  }
+
+  /** Ends a row of Kubernetes about progress requests, if it would send none to this store. */
+  async requireProgress(): Promise<void> {
+    if (!this.isKubernetes) return;
+    const status = await ifSupported(this.served(this.client.status(this.options)));
+    const version = status?.value.version ?? '';
+    if (!trustsProgress(version))
+      throw new Untestable(`Kubernetes requests no progress from the version "${version}"`);
+  }
+
+  /** Makes the row differ from etcd, or wrong if the profile depends on the difference. */
   differs(how: string, ...dependents: readonly Dependent[]): void {
+    assertThat(!this.isKubernetes || !dependents.includes('Kubernetes'), how);
     this.deviation ??= { how, dependents };
   }
 
@@ -132,7 +188,8 @@ export class ProbeContext {
       this.isKubernetes ? error === expected : !isSpecified || isAmong([expected], outcome),
       how,
     );
-    const isOfRevision = text === FUTURE_ERROR || text === COMPACTED;
+    // Kubernetes recognises these errors by their text alone.
+    const isOfRevision = error !== expected && (text === FUTURE_ERROR || text === COMPACTED);
     this.differs(how, "etcd's client", ...(isOfRevision ? (['Kubernetes'] as const) : []));
   }
 
@@ -141,7 +198,7 @@ export class ProbeContext {
     const lease = String(BigInt(this.leaseId) + LEASE_STRIDE * this.leaseCount++);
     const value = { ttlSeconds, ...((this.settings.isLive || !this.isKubernetes) && { lease }) };
     const sentMs = performance.now();
-    return { ...(await this.send({ f: 'leaseGrant', value })), sentMs };
+    return { ...(await this.setUp(this.send({ f: 'leaseGrant', value }))), sentMs };
   }
 
   /** Returns the option that attaches a key to a new lease, if the store has leases. */
@@ -153,38 +210,46 @@ export class ProbeContext {
   /** Writes pairs such as `a=1 b=2` under the probe's prefix, and returns the last revision. */
   async write(pairs: string, options?: { readonly lease: string }): Promise<number> {
     let last = 0;
-    for (const [name, value] of pairs.split(' ').map((pair) => pair.split('='))) {
-      const put = op.put(this.key + name!, value!, options);
-      if (this.writeMode !== 'puts') last = await this.writeGuarded(put);
-      else last = (await this.served(this.client.send(put, this.options))).revision;
-    }
+    for (const [name, value] of pairs.split(' ').map((pair) => pair.split('=')))
+      last = await this.put(name!, value!, options);
     return last;
+  }
+
+  /** Writes one key under the probe's prefix, and returns the revision. */
+  async put(name: string, value: string, options?: { readonly lease: string }): Promise<number> {
+    const put = op.put(this.key + name, value, options);
+    if (this.writeMode !== 'puts') return this.setUp(this.writeGuarded(put));
+    return (await this.setUp(this.served(this.client.send(put, this.options)))).revision;
   }
 
   /** Deletes a key under the probe's prefix, and returns the revision. */
   async remove(name: string): Promise<number> {
     const request = op.delete(this.key + name);
-    if (this.isKubernetes) return this.writeGuarded(request);
+    if (this.isKubernetes) return this.setUp(this.writeGuarded(request));
     const outcome = await this.client.send(request, this.options);
     // Some stores delete only in transactions.
-    return outcome.type === 'ok' ? outcome.revision : this.writeGuarded(request);
+    return outcome.type === 'ok' ? outcome.revision : this.setUp(this.writeGuarded(request));
   }
 
   /** Writes as Kubernetes does, in a transaction that compares the key's mod revision. */
   private async writeGuarded(write: RequestOf<'put' | 'delete'>): Promise<number> {
     const { key } = write;
     for (let tries = 0; tries < TRIES_MAX; tries += 1) {
-      const mod = (await this.read({ key, limit: 1 }))[0]?.mod ?? 0;
+      const mod = (await this.read({ key, limit: 1 })).find((kv) => kv.key === key)?.mod ?? 0;
       const failure = mod === 0 && write.f === 'put' ? [] : [op.range(key)];
       const txn = { compare: [op.compare(key, 'mod', mod)], success: [write], failure };
       const { value, revision } = await this.served(this.client.txn(txn, this.options));
       if (value.succeeded || write.f === 'delete') return revision;
     }
-    throw new Error('no conditional write succeeded, although the key was unchanged');
+    const how = 'no conditional write succeeded, although the key was unchanged';
+    throw this.isSettingUp ? new SetUpFailed(how) : new Error(how);
   }
 
   async get(name = ''): Promise<EtcdKeyValue | undefined> {
-    return (await this.read({ key: this.key + name, ...(this.isKubernetes && { limit: 1 }) }))[0];
+    const key = this.key + name;
+    // The model reports any other key in the response, and blames one row for it.
+    const kvs = await this.read({ key, ...(this.isKubernetes && { limit: 1 }) });
+    return kvs.find((kv) => kv.key === key);
   }
 
   /** Returns these keys as `a=1 b=2`. Each is read alone, so that no row depends on ranges. */

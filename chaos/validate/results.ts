@@ -78,7 +78,8 @@ export function resultsOfTable({ table, outcomes, incidents }: Validated): reado
   });
   if (stopReason === undefined)
     return results.length > 0 ? results : [passed(behavioursCheck, evidence)];
-  const reason = `only ${outcomes.size} of ${findings.length} rows were tested; ${stopReason}`;
+  const tested = [...outcomes.values()].filter(({ isOfSetUp }) => !isOfSetUp);
+  const reason = `only ${tested.length} of ${findings.length} rows were tested; ${stopReason}`;
   return [
     ...results,
     inconclusive(numbered(behavioursCheck, results.length + 1), evidence, reason),

@@ -9,7 +9,7 @@
 import type { ApiSource } from '../../reports';
 
 const MANUAL = 'https://etcd.io/docs/v3.6';
-const STORAGE = 'https://github.com/kubernetes/apiserver/tree/v0.37.4/pkg/storage';
+const STORAGE = 'https://github.com/kubernetes/apiserver/tree/v0.38.0/pkg/storage';
 const pages: Readonly<Record<string, string>> = {
   guarantees: 'learning/api_guarantees',
   api: 'learning/api',

@@ -2,6 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import { RangeRequest } from '../../src/api';
 import { EtcdClient } from '../../src/client';
+import { trustsProgress } from '../../src/kubernetes';
 import { FaultyStore, type StoreDefect } from '../testing/faultyStores/faultyStore';
 import { stubCluster } from '../stage/testing';
 import { endpoints } from '../targets/endpoints';
@@ -12,6 +13,8 @@ import { rowsOf } from './rows';
 import { txnProbes } from './txnProbes';
 import { validate } from './validate';
 import { probeIds } from './probeIds';
+
+jest.setTimeout(600_000);
 
 it('only one probe depends on `succeeded` of a transaction without comparisons', async () => {
   const store = await FaultyStore.start({
@@ -79,6 +82,16 @@ describe('API validation of a store with one defect', () => {
     expect(changed).toEqual(['compact: a future revision is rejected']);
   });
 
+  it('fails only the row about case if ranges ignore it', async () => {
+    const changed = await changedBy({
+      range: (request, next) => {
+        const key = request.key.toString('latin1').replace(/[KW]/, (one) => one.toLowerCase());
+        return next({ ...request, key: Buffer.from(key, 'latin1') });
+      },
+    });
+    expect(changed).toEqual(['keys that differ in case']);
+  });
+
   it.each<readonly [string, StoreDefect]>([
     ['rejects puts', { put: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) }],
     [
@@ -114,7 +127,7 @@ it.concurrent('validate distinguishes a timeout from a rejection', async () => {
   const unanswered = { result: 'noResponse', answer: 'other', how: 'no response (timed out)' };
   expect(resultsOf(/compact/)).toMatchObject([unanswered]);
   expect(resultsOf(/^hash of all keys at/)).toMatchObject([{ answer: 'refused' }]);
-}, 120_000);
+});
 
 it.concurrent('validate reports no timeout that does not recur', async () => {
   // The first compaction gets no response, as may happen on a busy machine.
@@ -126,14 +139,16 @@ it.concurrent('validate reports no timeout that does not recur', async () => {
   const { findings } = await validate({ cluster }).finally(() => store.close());
   expect(compactions).toBeGreaterThan(1);
   expect(findings.filter(({ result }) => result === 'noResponse')).toEqual([]);
-}, 120_000);
+});
 
 describeWithEtcd('the API table of a real etcd', () => {
-  it('has only the one row in which etcd departs from its documentation', async () => {
+  it('has only the rows in which etcd departs from its documentation', async () => {
     const cluster = etcdProcess({ ...quickTimings, memberCount: 1 });
     const { findings, version } = await validate({ cluster });
     expect(version).toMatch(/^3\./);
-    expect(findings.filter(({ answer }) => answer === 'other')).toMatchObject([
+    // Releases before 3.4.25 also have etcd-io/etcd#15220.
+    const others = findings.filter(({ title }) => title !== 'progress does not overtake events');
+    expect(others.filter(({ answer }) => answer === 'other')).toMatchObject([
       { title: 'a negative revision means the newest' },
     ]);
     const unsupported = findings
@@ -146,10 +161,10 @@ describeWithEtcd('the API table of a real etcd', () => {
 
   it('has every behaviour that Kubernetes needs', async () => {
     const cluster = etcdProcess({ ...quickTimings, memberCount: 1 });
-    const { findings } = await validate({ cluster, profile: 'kubernetes' });
-    expect(findings.filter(({ result, isOptional }) => result !== 'works' && !isOptional)).toEqual(
-      [],
-    );
+    const { findings, version } = await validate({ cluster, profile: 'kubernetes' });
+    const others = findings.filter(({ result, isOptional }) => result !== 'works' && !isOptional);
+    const unasked = { result: 'notTested', title: expect.stringMatching(/^progress/) as string };
+    expect(others).toMatchObject(trustsProgress(version) ? [] : [unasked, unasked]);
   });
 
   it('does not report a request as rejected if it was withheld from a live cluster', async () => {

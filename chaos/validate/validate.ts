@@ -1,24 +1,34 @@
 /** Builds the conformance table of a store: one row for each documented behaviour of its API. */
+import { join } from 'node:path';
+
 import { answers, withSteps, type ApiTable, type ApiTableRow } from '../../reports';
+import { KUBERNETES_VERSIONS } from '../../src/kubernetes';
 import type { ProfileName } from '../workloads/profile';
-import { runTest, type ClusterTest, type RunTestOptions, type Stage } from '../stage';
+import { runTest, type ClusterTest, type MakeCluster, type RunTestOptions } from '../stage';
 import type { Incident } from '../stage/supervisor';
-import type { Cluster } from '../targets/target';
-import { Attempts } from './attempts';
-import { kvProbes } from './kvProbes';
+import { TargetError, type Cluster } from '../targets/target';
+import { unexplainedSetUp, withBlame } from './blame';
 import { TIMEOUT_MS } from './probeContext';
 import { rowsOf, type Row } from './rows';
 import { sourceOf } from './sources';
-import { Validation, type Outcome } from './validation';
+import { TableRun } from './tableRun';
+import type { Outcome } from './validation';
 
 export interface ValidateOptions extends Pick<RunTestOptions, 'signal' | 'directory' | 'onTarget'> {
   readonly cluster: Cluster;
+  /** The same store with one member. If that works, it gets all rows but those of followers. */
+  readonly alone?: Cluster;
   /** Default `etcd`. */
   readonly profile?: ProfileName;
   /** The ids of the rows to test. Default: all. */
   readonly only?: readonly string[] | undefined;
+  /** Whether each row lists its requests and responses. Default false. */
+  readonly isTraced?: boolean;
   readonly onProgress?: (done: number, total: number, what: string) => void;
 }
+
+/** The folder of the cluster with one member. */
+const ALONE = 'alone';
 
 export type Outcomes = ReadonlyMap<Row, Outcome>;
 
@@ -34,101 +44,99 @@ export async function validate(options: ValidateOptions): Promise<ApiTable> {
   return (await validateFully(options)).table;
 }
 
+/** Describes the clusters for the table of a store. */
+export async function clustersOf(
+  makeCluster: MakeCluster,
+  directory: string,
+): Promise<Pick<ValidateOptions, 'cluster' | 'alone'>> {
+  const cluster = await makeCluster(directory, {});
+  const { memberCount, target } = cluster.description;
+  if (memberCount === 1 || target === 'endpoints') return { cluster };
+  const alone = await makeCluster(join(directory, ALONE), { memberCount: 1, triesAlone: true });
+  return alone.description.memberCount === 1 ? { cluster, alone } : { cluster };
+}
+
 export async function validateFully(options: ValidateOptions): Promise<Validated> {
-  const test: ClusterTest<Validated> = {
+  const { cluster, alone, profile = 'etcd', only, directory, signal } = options;
+  const { memberCount, target } = cluster.description;
+  const all = rowsOf(profile).filter(({ needsFollowers }) => !needsFollowers || memberCount > 1);
+  const rows = all.filter(({ what }) => only?.includes(what) ?? true);
+  const run = new TableRun({ ...options, profile, all, rows });
+  if (alone !== undefined && rows.some(({ needsFollowers }) => !needsFollowers)) {
+    const place = { ...options, directory: directory && join(directory, ALONE) };
+    await onCluster(alone, place, (stage) => run.testAlone(stage)).catch((error: Error) => {
+      if (!(error instanceof TargetError) || signal?.aborted) throw error;
+    });
+  }
+  if (run.hasRowsLeft)
+    await onCluster(cluster, options, (stage) => run.testRest(stage)).catch((error: Error) => {
+      if (run.entries.length === 0 || !(error instanceof TargetError || signal?.aborted))
+        throw error;
+      run.stopReason = error.message.split('\n', 1)[0];
+    });
+
+  const entries = withBlame(run.entries);
+  const outcomes = new Map(entries.filter(([row]) => rows.includes(row)));
+  const { incidents, version } = run;
+  const stopReason =
+    outcomes.size < rows.length
+      ? (run.stopReason ?? run.busyReason ?? '')
+      : unexplainedSetUp([...outcomes]);
+  const table = {
+    target,
+    version,
+    profile,
+    ...(profile === 'kubernetes' && { kubernetesVersions: KUBERNETES_VERSIONS }),
+    findings: rows.map((row) =>
+      tableRowOf(row, outcomes.get(row) ?? { result: 'notTested', how: stopReason! }),
+    ),
+    incidents: incidents.map(({ finding: { kind, observed }, lines }) => ({
+      kind,
+      observed,
+      lines: withSteps(lines).lines,
+    })),
+    ...(stopReason !== undefined && { stopReason }),
+  };
+  return { table, outcomes, incidents };
+}
+
+async function onCluster(
+  cluster: Cluster,
+  options: ValidateOptions,
+  run: ClusterTest<void>['run'],
+): Promise<void> {
+  const test: ClusterTest<void> = {
     name: 'validate',
     promise: 'Every documented behaviour of the API works as in etcd',
     needs: [],
     seconds: 20,
     tags: ['kubernetes'],
-    run: (stage) => probeAll(stage, options),
+    run,
   };
-  const makeCluster = () => Promise.resolve(options.cluster);
   const { signal, directory, onTarget } = options;
-  const run = await runTest(test, {
-    makeCluster,
+  const { stop } = await runTest(test, {
+    makeCluster: () => Promise.resolve(cluster),
     seed: '',
     signal,
     directory,
     onTarget,
     timeoutMs: TIMEOUT_MS,
   });
-  if (run.stop !== undefined) throw run.stop.error;
-  return run.result;
+  if (stop !== undefined) throw stop.error;
 }
 
-async function probeAll(stage: Stage, options: ValidateOptions): Promise<Validated> {
-  const { profile = 'etcd', only, onProgress } = options;
-  const rows = rowsOf(profile).filter(({ what }) => only?.includes(what) ?? true);
-  const status = await stage.client.status();
-  const attempts = new Attempts(stage, profile === 'kubernetes' ? profile : 'puts');
-  // A store may reject puts, or accept and ignore them.
-  if (profile === 'etcd' && (await attempts.run(kvProbes['put and get']!)).result !== 'works')
-    attempts.writeMode = 'transactions';
-  const validation = new Validation(stage, attempts, (row, count) =>
-    onProgress?.(count, rows.length, row.title),
-  );
-  await validation.run(rows);
-  const outcomes = withoutConsequences(
-    [...validation.outcomes].sort(([a], [b]) => rows.indexOf(a) - rows.indexOf(b)),
-  );
-  const incidents = validation.otherIncidents;
-  const stopReason = validation.stopReason ?? validation.busyReason ?? '';
-  const findings = rows.map((row): ApiTableRow => {
-    const { area, what, title, isOptional, source } = row;
-    const { result, how, dependents }: Outcome = outcomes.get(row) ?? {
-      result: 'notTested',
-      how: stopReason,
-    };
-    const notes = {
-      ...(how !== undefined && { how }),
-      ...(dependents && { dependents }),
-      ...(isOptional && { isOptional }),
-    };
-    return {
-      area,
-      what,
-      title,
-      result,
-      answer: answers[result],
-      ...notes,
-      source: sourceOf(source),
-    };
-  });
-  const table = {
-    target: stage.target.description.target,
-    version: status.type === 'ok' ? status.value.version : '',
-    profile,
-    findings,
-    incidents: incidents.map(({ finding: { kind, observed }, lines }) => ({
-      kind,
-      observed,
-      lines: withSteps(lines).lines,
-    })),
-    ...(outcomes.size < rows.length && { stopReason }),
+function tableRowOf(row: Row, { result, how, dependents, trace }: Outcome): ApiTableRow {
+  const { area, what, title, isOptional, source } = row;
+  return {
+    area,
+    what,
+    title,
+    result,
+    answer: answers[result],
+    ...(how !== undefined && { how }),
+    ...(dependents && { dependents }),
+    ...(isOptional && { isOptional }),
+    ...(trace && { trace }),
+    source: sourceOf(source),
   };
-  return { table, outcomes, incidents };
-}
-
-/** A row cannot show its own behaviour if a row that it builds on is wrong. */
-function withoutConsequences(outcomes: readonly [Row, Outcome][]): Outcomes {
-  const wrongBasisOf = ({ basis }: Row): Row | undefined => {
-    const [row, outcome] = outcomes.find(([{ title }]) => title === basis) ?? [];
-    return row && (wrongBasisOf(row) ?? (outcome!.result === 'wrong' ? row : undefined));
-  };
-  return new Map(
-    outcomes.map(([row, outcome]): [Row, Outcome] => {
-      if (outcome.result !== 'wrong' || outcome.incident) return [row, outcome];
-      const wrongRow = wrongBasisOf(row) ?? row;
-      const how = `it builds on the wrong row "${wrongRow.title}", and fails too: ${outcome.how}`;
-      return [
-        row,
-        {
-          ...outcome,
-          wrongRow,
-          ...(wrongRow !== row && { result: 'notTested', how, ownHow: outcome.how }),
-        },
-      ];
-    }),
-  );
 }

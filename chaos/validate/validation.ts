@@ -4,7 +4,8 @@
  * Rows overlap, so that a slow store gets its table in time. A row is tried again alone if it got
  * no response, or ran beside a hang or a panic, or on a busy machine. Invariant: a hang or a panic
  * is blamed on a row only if the row causes it on a member that was just restarted, so it spoils no
- * other row. A timeout counts only if it recurs while its row runs alone.
+ * other row. A timeout counts only if it recurs: that of a request while its row runs alone, and
+ * that of an event with a longer wait.
  */
 import { MachineBusy } from '../waits/clock';
 import { proofs, standingOf, type Recurrence } from '../plans/triage/confirmation';
@@ -37,6 +38,11 @@ const UNANSWERED_MAX = 4;
 const PANIC_DELAY_MS = 500;
 const supervision = { silenceMs: 10_000, restartsMax: 30 };
 
+/** Whether a request got no response, so that the member may hang. */
+function isSilent({ result, isLate }: Attempt): boolean {
+  return result === 'noResponse' && !isLate;
+}
+
 export class Validation {
   readonly outcomes = new Map<Row, Outcome>();
   /** Set if a busy machine has left a row without a result. The other rows are still tested. */
@@ -53,7 +59,7 @@ export class Validation {
   constructor(
     private readonly stage: Stage,
     private readonly attempts: Attempts,
-    private readonly onDecided?: (row: Row, count: number) => void,
+    private readonly onDecided?: (row: Row) => void,
   ) {
     this.supervisor = new Supervisor(stage, supervision);
   }
@@ -83,6 +89,17 @@ export class Validation {
     for (const row of rows) if (row.isSummary) await this.runAlone(row);
   }
 
+  private async attempt(row: Row): Promise<Attempt> {
+    const first = await this.attempts.run(row);
+    // A row whose basis has timed out is not reported, so it need not wait again.
+    const hasLateBasis = [...this.outcomes].some(
+      ([{ title }, one]) => title === row.basis && one.isLate,
+    );
+    const mayPass =
+      (first.isLate ? !hasLateBasis : first.isOfSetUp) && this.stopReason === undefined;
+    return mayPass ? this.attempts.run(row, true) : first;
+  }
+
   /** Runs queued rows until a member fails, and returns the rows that this leaves in doubt. */
   private async runOverlapping(queue: Row[]): Promise<readonly Row[]> {
     const { attempts, supervisor } = this;
@@ -92,7 +109,7 @@ export class Validation {
     /** When the last row began that got all its responses. The store was alive until then. */
     let aliveMs = 0;
     const hadSilence = (): boolean =>
-      [...recent.values()].some(({ result, isBusy }) => result === 'noResponse' || isBusy);
+      [...recent.values()].some((attempt) => isSilent(attempt) || attempt.isBusy);
     const isTroubled = (): boolean => supervisor.hasNewCrash || hadSilence();
     this.isFresh = false;
     attempts.unansweredCount = 0;
@@ -108,9 +125,9 @@ export class Validation {
       const row = hasRoom || running.size === 0 ? queue.shift() : undefined;
       const ended: Promise<void> | undefined =
         row &&
-        attempts.run(row).then((attempt) => {
+        this.attempt(row).then((attempt) => {
           running.delete(ended!);
-          if (attempt.result === 'noResponse') this.timeouts.set(row, []);
+          if (isSilent(attempt)) this.timeouts.set(row, []);
           if (['works', 'differs', 'unsupported'].includes(attempt.result))
             aliveMs = Math.max(aliveMs, startMs);
           recent.set(row, { ...attempt, endMs: performance.now() });
@@ -122,12 +139,12 @@ export class Validation {
     const hasCrashed = (await this.inspect()).some(
       ({ finding, needsRestart }) => needsRestart && finding.crash,
     );
-    const isDoubtful = ({ result }: Attempt): boolean =>
-      hasCrashed || (result !== 'works' && (hadSilence() || this.isFresh));
+    const isDoubtful = ({ result, isLate }: Attempt): boolean =>
+      hasCrashed || (result !== 'works' && ((hadSilence() && !isLate) || this.isFresh));
     for (const [row, attempt] of recent) if (!isDoubtful(attempt)) this.decide(row, attempt);
     const doubtful = [...recent].filter(([, attempt]) => isDoubtful(attempt));
     // Without a restart, nothing more can be learned about the request that was first left waiting.
-    const first = doubtful.find(([, { result }]) => result === 'noResponse');
+    const first = doubtful.find(([, attempt]) => isSilent(attempt));
     if (first && this.givenUpReason !== undefined)
       this.decide(first[0], { ...first[1], isUnproven: true });
     return doubtful.map(([row]) => row);
@@ -138,7 +155,7 @@ export class Validation {
       const wasFresh = this.isFresh;
       const startMs = performance.now();
       this.isFresh = false;
-      const attempt = await this.attempts.run(row);
+      const attempt = await this.attempt(row);
       const tookMs = performance.now() - startMs;
       // The race detector reports each race once, at whichever request happens to meet it.
       const incident = (await this.inspect()).find(({ needsRestart }) => needsRestart);
@@ -155,8 +172,8 @@ export class Validation {
     }
   }
 
-  private needsRerun(row: Row, { result }: Attempt): boolean {
-    if (result !== 'noResponse') return false;
+  private needsRerun(row: Row, attempt: Attempt): boolean {
+    if (!isSilent(attempt)) return false;
     const recurrences = this.timeouts.get(row)?.concat(true) ?? [];
     this.timeouts.set(row, recurrences);
     return standingOf(proofs.timeoutOfRow, recurrences) === 'alone';
@@ -198,6 +215,6 @@ export class Validation {
       return;
     }
     this.outcomes.set(row, outcome);
-    this.onDecided?.(row, this.outcomes.size);
+    this.onDecided?.(row);
   }
 }

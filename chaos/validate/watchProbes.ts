@@ -80,15 +80,9 @@ const optionProbes = allWith(
         await watcher.create({ prevKv: true, fragment: true });
         await ctx.send(op.txn({ success: [op.delete(ctx.key, { end: ctx.all.end })] }));
         await watcher.first(fragmented.count);
-        const flags = watcher.responses.flatMap(({ events, fragment }) =>
-          events[0] ? fragment : [],
-        );
-        assertEqual(
-          flags,
-          flags.map((_, i) => i < flags.length - 1),
-          'the field `fragment`',
-        );
-        if (flags.length === 1 && watcher.events[0]!.prevKv)
+        const { length } = watcher.responses.filter(({ events }) => events.length > 0);
+        assertThat(length === 1, 'a response with a part of the revision lacks `fragment`');
+        if (watcher.reader.fragmentCount === 0 && watcher.events[0]!.prevKv)
           ctx.differs('sends 2.4 MB in one response');
       }),
     },
@@ -132,7 +126,7 @@ const optionProbes = allWith(
         // etcd's client sends this request only while another watch keeps the stream open.
         await watcher.create({ key: `${ctx.key}kept` });
         const id = await watcher.create({ key: `${ctx.key}canceled` });
-        watcher.stream.cancel(id);
+        watcher.cancel(id);
         await watcher.until('the cancellation', () =>
           watcher.cancellations.some((one) => one.watchId === id),
         );

@@ -1,11 +1,18 @@
-/** The watch stream of a probe, with all its responses so far. */
+/** The watch stream of a probe, with the responses that etcd's Go client would deliver. */
 import { Event_EventType, KeyValue, type WatchResponse } from '../../src/api';
 import { counted } from '../../src/basics/words';
-import { fromWire, type WatchEnd, type WatchInit, type WatchStream } from '../../src/client';
+import {
+  fromWire,
+  prefixEnd,
+  type WatchEnd,
+  type WatchInit,
+  type WatchStream,
+} from '../../src/client';
+import { WatchReader } from '../../src/client/watchReader';
 import type { EtcdKeyValue } from '../../src/history';
-import { untilIdle } from '../stage/untilIdle';
-import { pause } from '../waits/wait';
-import { assertEqual, assertThat, RequestFailed } from './assertions';
+import { pause, pollUntil } from '../waits/wait';
+import { assertEqual, assertThat, isRejection, Late, RequestFailed } from './assertions';
+import type { SeenWatch } from './mismatches';
 import type { Probe } from './probe';
 import type { ProbeContext } from './probeContext';
 
@@ -16,8 +23,10 @@ export interface SeenEvent {
   readonly watchId: bigint;
 }
 
-/** Time limit for responses from a busy member; an idle member gets only 2.5 s. */
-const LIMIT_MS = 15_000;
+/** For how much responsive time a stream may bring no event, at first and in a second run. */
+const silenceMs = { first: 2_500, patient: 10_000 };
+/** A store that sends events without end must not keep a row waiting. */
+const WAITS_MAX = 6;
 /** How long to wait to confirm that no event arrives. */
 export const QUIET_MS = 200;
 const PROGRESS_REQUESTS_MAX = 15;
@@ -25,64 +34,90 @@ const PROGRESS_REQUESTS_MAX = 15;
 export class Watcher implements Disposable {
   readonly responses: WatchResponse[] = [];
   readonly stream: WatchStream;
+  readonly reader = new WatchReader();
+  private readonly watches = new Map<bigint, SeenWatch>();
+  private readonly uncreated: SeenWatch[] = [];
   private end: WatchEnd | undefined;
+  private onCreated: (() => void) | undefined;
 
   constructor(private readonly ctx: ProbeContext) {
     this.stream = ctx.client.watch(
       {
-        onResponse: (response) => this.responses.push(response),
+        onResponse: (response) => this.receive(response),
         onEnd: (end) => (this.end = end),
       },
-      { requireLeader: ctx.isKubernetes },
+      { ...ctx.options, requireLeader: ctx.isKubernetes },
     );
   }
 
   get events(): readonly SeenEvent[] {
-    return this.responses.flatMap(({ events, watchId }) =>
-      events.map(({ type, kv = KeyValue.create(), prevKv }) => ({
-        isPut: type === Event_EventType.PUT,
-        kv: fromWire.kv(kv),
-        prevKv: prevKv && fromWire.kv(prevKv),
-        watchId,
-      })),
-    );
+    return this.responses.flatMap(eventsOf);
   }
 
   get cancellations(): readonly WatchResponse[] {
     return this.responses.filter(({ canceled }) => canceled);
   }
 
+  private receive(message: WatchResponse): void {
+    const response = this.reader.read(message);
+    if (response === undefined) return;
+    this.responses.push(response);
+    const { created, canceled, watchId, events, header } = response;
+    if (created && this.uncreated.length > 0) this.watches.set(watchId, this.uncreated.shift()!);
+    if (created) return this.onCreated?.();
+    for (const [id, watch] of this.watches) {
+      if (canceled || (watchId !== id && watchId !== -1n)) continue;
+      for (const { isPut, kv, prevKv } of eventsOf(response))
+        watch.events.push({ type: isPut ? 'put' : 'delete', kv, prevKv });
+      if (events.length === 0)
+        watch.progress.push({ revision: Number(header?.revision), count: watch.events.length });
+    }
+  }
+
   /** Creates a watch and returns its id. Without a key, it watches all keys of the probe. */
   async create(init: Partial<WatchInit> = {}): Promise<bigint> {
     const { length } = this.responses;
     const creation = () => this.responses.slice(length).find(({ created }) => created);
-    this.stream.create({ ...(init.key === undefined ? this.ctx.all : { key: init.key }), ...init });
+    const request = { ...(init.key === undefined ? this.ctx.all : { key: init.key }), ...init };
+    const watch = { request, events: [], progress: [] };
+    this.uncreated.push(watch);
+    this.ctx.audit.watches.push(watch);
+    // Polling would give a store time to finish a watch that it has confirmed too early.
+    const created = new AbortController();
+    this.onCreated = () => created.abort();
+    this.stream.create(request);
+    await pause(QUIET_MS, created.signal);
     await this.until('a watch to be created', () => creation() !== undefined);
     return creation()!.watchId;
   }
 
-  /** Waits for a condition, and returns false if the member is idle without meeting it. */
-  async reaches(what: string, condition: () => boolean): Promise<boolean> {
-    const { client, options } = this.ctx;
-    const outcome = await untilIdle({
-      isDone: () => condition() || this.end !== undefined,
-      count: () => this.responses.length,
-      ping: async () => (await client.range({ key: client.healthKey }, options)).type !== 'info',
-      pingMs: this.ctx.latencyMs,
-      limitMs: LIMIT_MS,
-      rounds: 1,
+  /** Watches a key, a folder such as `a/` or all keys, as an informer does after a list. */
+  createAfter(revision: number, name = ''): Promise<bigint> {
+    const key = this.ctx.key + name;
+    const range = key.endsWith('/') && { end: prefixEnd(key) };
+    return this.create({ key, ...range, revision: revision + 1, prevKv: true });
+  }
+
+  /** Cancels a watch without waiting for the confirmation, and expects no more events of it. */
+  cancel(id: bigint): void {
+    this.watches.delete(id);
+    this.stream.cancel(id);
+  }
+
+  /** Waits until each watch has reached its last event. The model checks the events. */
+  async complete(): Promise<void> {
+    const ends = [...this.watches.values()].map(({ request, events }) => {
+      const expected = this.ctx.audit.eventsFor(request);
+      return (): boolean =>
+        events.length >= expected.length || events.at(-1)?.kv.mod === expected.at(-1)!.kv.mod;
     });
-    if (condition()) return true;
-    if (this.end) throw new RequestFailed(this.end, `the stream ended before ${what}: `);
-    if (outcome === 'still') return false;
-    throw new RequestFailed(
-      { code: 'deadlineExceeded', error: '' },
-      `waiting for ${what}, and for reads: `,
-    );
+    await this.until('the events of all writes', () => ends.every((isReached) => isReached()));
+    await pause(QUIET_MS);
   }
 
   /** Writes a watched key and another one, and expects a progress notification for both. */
   async expectProgress(): Promise<void> {
+    await this.ctx.requireProgress();
     await this.ctx.write('watched/a=1');
     await this.first(1);
     const revision = await this.ctx.write('unwatched=1');
@@ -103,8 +138,29 @@ export class Watcher implements Disposable {
   }
 
   async until(what: string, condition: () => boolean): Promise<void> {
-    const isReached = await this.reaches(what, condition);
-    assertThat(isReached, `waited in vain for ${what}, while the member served reads`);
+    const { client, options, settings, latencyMs } = this.ctx;
+    const limitMs = silenceMs[settings.isPatient ? 'patient' : 'first'] + latencyMs;
+    const isOver = (): boolean => condition() || this.end !== undefined;
+    for (let waits = 0; waits < WAITS_MAX && !isOver(); waits++) {
+      const { length } = this.events;
+      await pollUntil(isOver, { limitMs, intervalMs: 20 });
+      if (!settings.isPatient || this.events.length === length) break;
+    }
+    const read = isOver() ? undefined : await client.range({ key: client.healthKey }, options);
+    if (condition()) return;
+    if (this.end) throw new RequestFailed(this.end, `the stream ended before ${what}: `);
+    if (read && read.type !== 'ok' && !isRejection(read))
+      throw new RequestFailed(read, `waiting for ${what}, and for reads: `);
+    this.giveUp(what);
+  }
+
+  /** A missing response is wrong only if the stream shows that it will never come. */
+  private giveUp(what: string): never {
+    const { flaw } = this.reader;
+    const end = this.cancellations.find(({ watchId }) => this.watches.has(watchId));
+    assertThat(!flaw, `etcd's client would wait in vain for ${what}: ${flaw}`);
+    assertThat(!end, `canceled (${end?.cancelReason || 'no reason'}) before ${what}`);
+    throw new Late(`timed out waiting for ${what}, while the member served reads`);
   }
 
   async first(count: number): Promise<readonly SeenEvent[]> {
@@ -114,17 +170,26 @@ export class Watcher implements Disposable {
 
   /** Waits for `count` events and for any excess ones. Returns them as `put a=1, delete b`. */
   async eventsAfter(count: number): Promise<string> {
-    await this.reaches(counted(count, 'event'), () => this.events.length >= count);
+    await this.first(count);
     await pause(QUIET_MS);
+    return this.texts.join(', ');
+  }
+
+  private get texts(): readonly string[] {
     const { ctx } = this;
-    const textOf = ({ isPut, kv }: SeenEvent): string =>
-      isPut ? `put ${ctx.formatKvs([kv])}` : `delete ${kv.key.slice(ctx.key.length)}`;
-    return this.events.map(textOf).join(', ');
+    return this.events.map(({ isPut, kv }) =>
+      isPut ? `put ${ctx.formatKvs([kv])}` : `delete ${kv.key.slice(ctx.key.length)}`,
+    );
   }
 
   /** Expects exactly these events, and no cancellation. */
   async expect(...expected: readonly string[]): Promise<void> {
-    const events = await this.eventsAfter(expected.length);
+    const isDecided = (): boolean =>
+      this.texts.length >= expected.length ||
+      this.texts.some((text, i) => text !== expected[i]) ||
+      this.cancellations.length > 0;
+    await this.until(`the events "${expected.join(', ')}"`, isDecided);
+    const events = await this.eventsAfter(0);
     const [end] = this.cancellations;
     const suffix = end ? `, then canceled (${end.cancelReason || 'no reason'})` : '';
     assertEqual(`${events || 'no event'}${suffix}`, expected.join(', ') || 'no event');
@@ -133,6 +198,15 @@ export class Watcher implements Disposable {
   [Symbol.dispose](): void {
     this.stream.close();
   }
+}
+
+function eventsOf({ events, watchId }: WatchResponse): readonly SeenEvent[] {
+  return events.map(({ type, kv = KeyValue.create(), prevKv }) => ({
+    isPut: type === Event_EventType.PUT,
+    kv: fromWire.kv(kv),
+    prevKv: prevKv && fromWire.kv(prevKv),
+    watchId,
+  }));
 }
 
 export function watching(

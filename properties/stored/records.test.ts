@@ -3,6 +3,7 @@ import { gunzipSync } from 'node:zlib';
 
 import { allCalls, factOf } from '../../chaos/record/calls/call';
 import { keyOf } from '../../chaos/record/facts';
+import { rowsPart } from '../../chaos/record/parts/rows';
 import { parseRecord, recordText } from '../../chaos/record/recordFile';
 import { storedBy } from './testing/versions';
 
@@ -17,4 +18,9 @@ it('each call in the record of 87882448 is still sent under its name', () => {
   const stored = [...parseRecord(text).get('calls')!.facts.keys()];
   expect(stored.length).toBeGreaterThan(700);
   expect(stored.filter((key) => !key.startsWith('/') && !sent.has(key))).toEqual([]);
+});
+
+it('the rows of 87882448 sent other requests, so they are not compared with those of today', () => {
+  const record = parseRecord(text);
+  expect([record.has('rows'), record.has(rowsPart.name)]).toEqual([true, false]);
 });

@@ -169,6 +169,7 @@ const issues: readonly UpstreamIssue[] = [
       'kubernetes-progress',
       'kubernetes-progress-order',
       'progress-while-behind',
+      { check: 'behaviours', signature: 'api:order-progress-does-not-overtake-events' },
     ],
     trigger: 'client',
     isSentByKubernetes: true,

@@ -51,7 +51,8 @@ function neededFor(ids: readonly string[], isKubernetes: boolean): readonly stri
 }
 
 export const rowsPart: Part = {
-  name: 'rows',
+  // Older records have a part `rows`, in which the rows sent other requests.
+  name: 'table',
   isEssential: true,
   isAlone: true,
   record: async (recording, { table, only, isKubernetes }) => {
@@ -68,7 +69,8 @@ export const rowsPart: Part = {
     for (const [{ what: subject, title }, outcome] of validated.outcomes) {
       const { incident, wrongRow, wire, ownHow: how = outcome.how ?? '' } = outcome;
       // The table hides a row that builds on a wrong one, but a new defect must not hide there.
-      const result = wrongRow ? 'wrong' : outcome.result;
+      const failure = outcome.isLate ? 'noResponse' : 'wrong';
+      const result = wrongRow ? failure : outcome.result;
       if (incident) recording.incidents.push({ ...incident, subject });
       if (result === 'notTested') {
         recording.skipped.push(how);

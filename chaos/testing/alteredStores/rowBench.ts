@@ -3,7 +3,7 @@ import type { ProfileName } from '../../workloads/profile';
 import { Stage } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { referenceProcess } from '../../targets/referenceProcess';
-import { Attempts, type Attempt } from '../../validate/attempts';
+import { Attempts, withMismatch, type Attempt } from '../../validate/attempts';
 import type { Row } from '../../validate/rows';
 import { quickTimings } from '..';
 import { startFront, type Alteration } from './front';
@@ -12,14 +12,20 @@ export class RowBench implements AsyncDisposable {
   private alteration: Alteration = () => ({});
   private opened: { readonly attempts: Attempts; close(): Promise<void> } | undefined;
 
-  async run(row: Row, profile: ProfileName, alteration: Alteration): Promise<Attempt> {
+  async run(
+    row: Row,
+    profile: ProfileName,
+    alteration: Alteration,
+    isPatient = false,
+  ): Promise<Attempt> {
     const { attempts } = (this.opened ??= await this.open());
     attempts.writeMode = profile === 'etcd' ? 'puts' : profile;
     if (alteration !== this.alteration) attempts.headerless.clear();
     this.alteration = alteration;
-    let attempt = await attempts.run(row);
+    let attempt = await attempts.run(row, isPatient);
     // A busy machine gives no result, so the row waits for a calm one.
-    while (attempt.isBusy) attempt = await attempts.run(row);
+    while (attempt.isBusy) attempt = await attempts.run(row, isPatient);
+    attempt = withMismatch(attempt, attempt.mismatches?.[0]);
     const mayBeDamaged = row.mayDestroy !== undefined && row.mayDestroy !== 'recent revisions';
     if (attempt.result !== 'works' && mayBeDamaged) await this[Symbol.asyncDispose]();
     return attempt;

@@ -8,8 +8,8 @@ const http2 = require('node:http2');
 
 const [port, storePort, trouble] = process.argv.slice(2);
 const LARGE_BYTES = 500_000;
-/** The work of a few rows, or of a few dozen operations of a workload. */
-const WRITES_UNTIL_FREEZE = 60;
+/** The work of a third of the rows for Kubernetes, or of a few seconds of a workload. */
+const WRITES_UNTIL_FREEZE = 200;
 const panic =
   "thread 'tokio-runtime-worker' (29245) panicked at src/store.rs:42:9:\nno such entry\n";
 

@@ -1,4 +1,10 @@
 /** For each row of the table, the faulty store that breaks what its title says. */
+import {
+  WatchResponse,
+  type KeyValue,
+  type WatchCreateRequest,
+  type WatchRequest,
+} from '../../../src/api';
 import type { Alteration } from '../../testing/alteredStores/front';
 import { generatedStores, visiting } from '../../testing/alteredStores/generatedStores';
 import type { Row } from '../rows';
@@ -16,9 +22,15 @@ const truncated = (bytes: Buffer): Buffer => bytes.subarray(0, 65_536);
 const asText = (bytes: Buffer): Buffer => Buffer.from(String(bytes));
 const sortsByKeyFor = (target: number): Alteration =>
   changing<number>('KV.Range RangeRequest.sort_target', (one) => (one === target ? 0 : one));
+/** Makes a get return the key that a sloppy store would confuse with the requested one. */
+const confusing = (pattern: RegExp, replacement: string): Alteration =>
+  changing<Buffer>('KV.Range RangeRequest.key', (key) =>
+    Buffer.from(key.toString('latin1').replace(pattern, replacement), 'latin1'),
+  );
 let ticks = 0n;
 
 const IGNORES_REVISION = 'KV.Range ignores RangeRequest.revision';
+const STREAM_IGNORES_REVISION = 'KV.RangeStream ignores RangeRequest.revision';
 const IGNORES_GUARD = 'KV.Txn ignores TxnRequest.compare';
 const IGNORES_LEASE = 'KV.Txn ignores PutRequest.lease';
 const IGNORES_START = 'Watch.Watch ignores WatchCreateRequest.start_revision';
@@ -119,6 +131,49 @@ const plants: Readonly<Record<string, string | Alteration>> = {
     () => 2,
   ),
 
+  'keys with ordinary names': IGNORES_REVISION,
+  'keys that are prefixes of each other': confusing(/web$/, 'web-2'),
+  'keys that differ in case': confusing(/Web/, 'web'),
+  'keys with _ or %': confusing(/_/, 'x'),
+  'keys with _': confusing(/_/, 'x'),
+  'keys with punctuation': confusing(/\\/, ''),
+  'keys with repeated slashes or dots': confusing(/\/\//, '/'),
+  'keys that are long, or not ASCII': confusing(/(?<=.{255}).+/, ''),
+  'keys with the bytes 0x00 and 0xff': confusing(/\xff/, '?'),
+  'keys that are older than the last compaction': losesOldPreviousValues(),
+  'events of concurrent writes are in the order of revisions': changing<unknown[]>(
+    'Watch.Watch WatchResponse.events',
+    (events) => events.toReversed(),
+  ),
+  'a watch that starts during writes gets each event once': IGNORES_START,
+  'a watch goes on when another one on its stream is canceled': changing<bigint>(
+    'Watch.Watch WatchCancelRequest.watch_id',
+    (id) => id + 1n,
+  ),
+  'progress does not overtake events': (rpc) => ({
+    onRequest: (request) =>
+      rpc === 'watch' &&
+      (request as Partial<WatchRequest>).requestUnion?.$case === 'progressRequest'
+        ? { ...WatchResponse.create({ watchId: -1n, header: { revision: 2n ** 40n } }) }
+        : undefined,
+  }),
+  'a list during writes has the keys of its revision':
+    'KV.Range freezes RangeResponse.header.revision',
+  'a get during a creation has the key if it has its revision':
+    'KV.Range freezes RangeResponse.header.revision',
+  'one of several concurrent conditional writes succeeds': IGNORES_GUARD,
+
+  'create: a lease has at least the requested TTL': changing(
+    'Lease.LeaseGrant LeaseGrantRequest.TTL',
+    () => 60n,
+  ),
+  'RangeStream: pages of many objects, at the revision of the first': STREAM_IGNORES_REVISION,
+  'RangeStream: a future revision is rejected': STREAM_IGNORES_REVISION,
+  'RangeStream: a compacted list is rejected or still right': STREAM_IGNORES_REVISION,
+  'the watch cache gets all events without prev_kv (since 1.38)': changing<WatchCreateRequest>(
+    'Watch.Watch WatchRequest.create_request',
+    (watch) => (watch && !watch.prevKv ? { ...watch, filters: [1] } : watch),
+  ),
   'create, then get': 'KV.Txn does nothing',
   'create: an object that exists is kept': IGNORES_GUARD,
   'create: the response has the revision of the object': 'KV.Txn drops TxnResponse.header.revision',
@@ -166,6 +221,15 @@ const plants: Readonly<Record<string, string | Alteration>> = {
   'the status has a version whose watch progress Kubernetes trusts':
     'Maintenance.Status drops StatusResponse.version',
 };
+
+function losesOldPreviousValues(): Alteration {
+  let compacted = 0n;
+  return visiting((_, value, { path }) => {
+    if (path === 'CompactionRequest.revision') compacted = value as bigint;
+    const previous = path === 'Event.prev_kv' ? (value as KeyValue | undefined) : undefined;
+    return previous && previous.modRevision < compacted ? undefined : value;
+  });
+}
 
 /** Starts each watch at the latest revision, instead of after it. */
 function earlyStart(): Alteration {

@@ -8,7 +8,8 @@ import {
   type Validation,
 } from '../../../chaos/baseline/validation';
 import { failureOfRow, resultsOfTable } from '../../../chaos/validate/results';
-import { validateFully } from '../../../chaos/validate/validate';
+import { rowsNamed } from '../../../chaos/validate/rows';
+import { clustersOf, validateFully } from '../../../chaos/validate/validate';
 import {
   apiMarkdown,
   apiPage,
@@ -42,6 +43,10 @@ const flags = {
   ...profileFlag,
   ...baselineFlags,
   ...knownFlags,
+  '--only <row>': {
+    help: 'test one row, or those whose title has this text, and print the requests and responses',
+    conflicts: ['baseline', 'updateKnown', 'failOnChange', 'markdown'],
+  },
   '--markdown <file>': 'add the table to a README or another Markdown file, or update it there',
   ...htmlFlag,
   ...jsonFlag,
@@ -54,6 +59,7 @@ const helpSections = [
       'What Kubernetes needs of kine (the etcd API on SQL), for a README',
       'crucible validate cluster:kine-sqlite --profile kubernetes --markdown README.md',
     ],
+    ['One row, with its requests', 'crucible validate etcd --only count_only'],
     ['What changed between two builds', 'crucible validate etcd:new/etcd --baseline etcd:old/etcd'],
     [
       "A live cluster: only calls that stay within the run's own keys",
@@ -63,7 +69,7 @@ const helpSections = [
   paragraph(
     'Exit codes: 0 no row fails, or --known accepts it; 1 a row is wrong or gets no response, a ' +
       'member hangs or crashes, or Kubernetes needs a row that is unsupported; 2 the machine ' +
-      'was too busy for some rows; 64 bad usage. ' +
+      'was too busy for some rows, or their set-up failed; 64 bad usage. ' +
       'With --baseline: 0 no regression, 1 a regression, 2 not all was compared. ' +
       'A regression since the stored record of --known gives 1 too.',
   ),
@@ -72,7 +78,8 @@ const helpSections = [
 export function validateCommand(): Command {
   const groups = {
     'Common options':
-      '--target --endpoints --profile --known --update-known --baseline --markdown --html --json',
+      '--target --endpoints --profile --only --known --update-known --baseline ' +
+      '--markdown --html --json',
   };
   return newCommand('validate', flags, [allowHelp, ...helpSections], groups)
     .argument('[target]', 'the same as --target')
@@ -133,8 +140,18 @@ async function validationOf(options: Options, task: Task): Promise<Validation> {
   const onProgress = (text: string): void => progress.update(text);
   const work = { target, profile, signal, failsOnChange, onProgress, directory: scratch.path };
   if (baseline) return await validateWithBaseline(baseline.target, work);
-  const cluster = await makeTarget(target, scratch.path, {}, signal);
-  const file = known && recordFileOf(known.path, cluster.description.target, profile);
+  const clusters = await clustersOf(
+    (directory, wanted) => makeTarget(target, directory, wanted, signal),
+    scratch.path,
+  );
+  const { target: name, memberCount } = clusters.cluster.description;
+  if (options.only !== undefined) {
+    const only = idsNamed(options.only, profile, memberCount);
+    return {
+      validated: await validateFully({ ...clusters, profile, signal, only, isTraced: true }),
+    };
+  }
+  const file = known && recordFileOf(known.path, name, profile);
   if (known?.isUpdated) {
     const validation = await validateAndRecord(work);
     progress.clear();
@@ -146,7 +163,20 @@ async function validationOf(options: Options, task: Task): Promise<Validation> {
   if (failsOnChange) throw new UsageError(`--fail-on-change needs --baseline TARGET, or ${file}`);
   const onRow = (done: number, total: number, row: string): void =>
     onProgress(`${done} of ${total}: ${row}`);
-  return { validated: await validateFully({ cluster, profile, signal, onProgress: onRow }) };
+  return { validated: await validateFully({ ...clusters, profile, signal, onProgress: onRow }) };
+}
+
+function idsNamed(
+  name: string,
+  profile: Options['profile'],
+  memberCount: number,
+): readonly string[] {
+  const rows = rowsNamed(profile, name);
+  if (rows.length === 0)
+    throw new UsageError(`--only: no row of the ${profile} profile has "${name}" in its title`);
+  if (memberCount === 1 && rows.every(({ needsFollowers }) => needsFollowers))
+    throw new UsageError(`--only: "${name}" needs a store with more than one member`);
+  return rows.map(({ what }) => what);
 }
 
 function withKnownRows({ validated }: Validation, properties: readonly PropertyResult[]): ApiTable {
@@ -188,9 +218,9 @@ function withChanges(table: ApiTable, validation: Validation, report: MarkableRe
     record,
   };
   if (baseline === undefined) return { ...doubted, sinceRecord: comparison };
-  const rows = table.findings.map((row, i) => ({
+  const rows = table.findings.map((row) => ({
     ...row,
-    before: baseline.table?.findings[i]?.result ?? 'notTested',
+    before: baseline.table?.findings.find(({ what }) => what === row.what)?.result ?? 'notTested',
   }));
   return { ...doubted, findings: rows, baseline: comparison };
 }

@@ -14,13 +14,14 @@ interface ResultRow {
   readonly finding?: { readonly kind: string; readonly signature?: string };
 }
 
-/** The checks and kinds of finding that etcd-io/etcd#15220 can cause without faults. */
+/** The checks, kinds and signatures of finding that etcd-io/etcd#15220 can cause without faults. */
 const progressBugNames = [
   'watch-bookmarkable',
   'watch-reliable',
   'watch-prev-kv',
   'progress',
   'regress',
+  'api:order-progress-does-not-overtake-events',
 ];
 
 /** Parts of the signatures of defects that every release of etcd has without faults. */
@@ -56,6 +57,7 @@ export function exitCheck(exit: CliExit, expected: number, version: string): Sid
   const isKnown = ({ id, finding }: ResultRow): boolean =>
     known.has(nameOf(id)) ||
     known.has(finding?.kind ?? '') ||
+    known.has(finding?.signature ?? '') ||
     deviations.some((part) => finding?.signature?.includes(part));
   // Inconclusive checks are expected in an interrupted run.
   const isAcceptable = ({ verdict }: ResultRow): boolean =>
