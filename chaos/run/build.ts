@@ -13,7 +13,12 @@ import type { Slot } from '../schedule/job';
 import { checkRequests, type RequestsOptions } from '../searches/requests/requests';
 import { hasTag, type MakeCluster } from '../stage';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
-import { validateFully, type Validated, type ValidateOptions } from '../validate/validate';
+import {
+  clustersOf,
+  validateFully,
+  type Validated,
+  type ValidateOptions,
+} from '../validate/validate';
 import { workloads } from '../workloads';
 import type { Part, PartContext, Recording } from '../record/facts';
 
@@ -58,7 +63,7 @@ export function buildOf(choice: TargetChoice, signal: AbortSignal): Build {
     table: async (options) =>
       validateFully({
         ...options,
-        cluster: await makeCluster(options.directory, { memberCount: 1 }),
+        ...(await clustersOf(makeCluster, options.directory)),
       }),
     record: (part, recording, context) => part.record(recording, context),
     requests: (options) => checkRequests({ ...options, target: plain }),

@@ -135,8 +135,10 @@ export function withExplanations(
         rows.get(one) === finding.signature &&
         placeOf(one) === 'requests',
     );
-    const covering = [...outcomes].flatMap(([row, { result: verdict }]) =>
-      verdict === 'wrong' && rows.has(result) && covers(row, finding) ? signatureOfRow(row) : [],
+    const covering = [...outcomes].flatMap(([row, { result: verdict, wrongRow }]) =>
+      (verdict === 'wrong' || wrongRow === row) && rows.has(result) && covers(row, finding)
+        ? signatureOfRow(row)
+        : [],
     );
     const aliases = [
       ...(finding.aliases ?? []),
