@@ -39,6 +39,9 @@ export const orderProbes = allWith(
         await watcher.createAfter(revision);
         ctx.isSettingUp = false;
         await writeConcurrently(ctx);
+        // The writers keep step with each other, so their deletions have hardly met a put yet.
+        for (const name of writers)
+          await Promise.all([ctx.remove(name), ctx.write(`after-${name}=1`)]);
         await watcher.createAfter(revision);
         await watcher.complete();
       }),

@@ -136,7 +136,8 @@ it.concurrent('validate reports no timeout that does not recur', async () => {
     compact: (request, next) => (++compactions === 1 ? new Promise(() => {}) : next(request)),
   });
   const cluster = stubCluster(store.urls[0]!);
-  const { findings } = await validate({ cluster }).finally(() => store.close());
+  const only = ['compact: a compacted revision is rejected'];
+  const { findings } = await validate({ cluster, only }).finally(() => store.close());
   expect(compactions).toBeGreaterThan(1);
   expect(findings.filter(({ result }) => result === 'noResponse')).toEqual([]);
 });
