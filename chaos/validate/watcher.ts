@@ -140,11 +140,12 @@ export class Watcher implements Disposable {
   async until(what: string, condition: () => boolean): Promise<void> {
     const { client, options, settings, latencyMs } = this.ctx;
     const limitMs = silenceMs[settings.isPatient ? 'patient' : 'first'] + latencyMs;
+    const received = (): number => this.events.length + this.reader.fragmentCount;
     const isOver = (): boolean => condition() || this.end !== undefined;
     for (let waits = 0; waits < WAITS_MAX && !isOver(); waits++) {
-      const { length } = this.events;
+      const before = received();
       await pollUntil(isOver, { limitMs, intervalMs: 20 });
-      if (!settings.isPatient || this.events.length === length) break;
+      if (!settings.isPatient || received() === before) break;
     }
     const read = isOver() ? undefined : await client.range({ key: client.healthKey }, options);
     if (condition()) return;
