@@ -9,6 +9,7 @@ import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
 import type { ApiRows } from './apiRows';
 import type { Reach, RecordSummary, Replay, ResponseChange, Trial } from './changes';
+import type { DrillFigures } from './drills';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../src/basics/lists';
 import type { Shard } from '../src/basics/shard';
@@ -274,6 +275,8 @@ export interface RunReport {
   /** Set by `--baseline`. */
   readonly baseline?: BaselineComparison;
   readonly reach?: Reach;
+  /** Set by a recovery drill whose backup was restored. */
+  readonly drill?: DrillFigures;
   /** Set if the run was one shard of a job. */
   readonly shard?: Shard;
   /** In a merged report: the runs that produced no verdict. */

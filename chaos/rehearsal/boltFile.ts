@@ -1,8 +1,8 @@
 /**
- * Reads small buckets from a bbolt file (an etcd database or snapshot) without starting etcd. Only
+ * Reads buckets from a bbolt file (an etcd database or snapshot) without starting etcd. Only
  * the pages on the path to a bucket are read, so the file's size does not matter.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 
 import { TargetError } from '../targets/target';
 
@@ -18,11 +18,15 @@ const LEAF_PAGE = 2;
 const DEPTH_MAX = 32;
 
 export type BoltBucket = ReadonlyMap<string, Buffer>;
+type BoltEntry = readonly [key: Buffer, value: Buffer];
 
 export class BoltFile implements Disposable {
   private readonly descriptor: number;
   private readonly pageBytes: number;
   private readonly root: bigint;
+  private readonly fileBytes: number;
+  /** The size of the database according to its header. A truncated file is smaller. */
+  readonly bytes: number;
 
   /** Opens a database file. @throws TargetError `notFound` if it is not a bbolt database. */
   constructor(private readonly path: string) {
@@ -37,19 +41,33 @@ export class BoltFile implements Disposable {
     }
     this.pageBytes = newestMeta.pageBytes;
     this.root = newestMeta.root;
+    this.bytes = Number(newestMeta.pageCount) * this.pageBytes;
+    this.fileBytes = fstatSync(this.descriptor).size;
   }
 
   [Symbol.dispose](): void {
     closeSync(this.descriptor);
   }
 
-  /** Returns the entries of a bucket, or undefined if there is no such bucket. */
+  /** Returns the entries of a small bucket, or undefined if there is no such bucket. */
   bucket(name: string): BoltBucket | undefined {
-    const value = this.entriesOf(this.page(this.root), 0).get(name);
+    if (this.rootOf(name) === undefined) return undefined;
+    return new Map([...this.entries(name)].map(([key, value]) => [key.toString('latin1'), value]));
+  }
+
+  /** Yields the entries of a bucket of any size, in the order of their keys. */
+  *entries(name: string): Iterable<BoltEntry> {
+    const root = this.rootOf(name);
+    if (root !== undefined) yield* this.entriesOf(root, 0);
+  }
+
+  private rootOf(name: string): Buffer | undefined {
+    const buckets = [...this.entriesOf(this.page(this.root), 0)];
+    const value = buckets.find(([key]) => key.toString('latin1') === name)?.[1];
     if (value === undefined) return undefined;
     const page = value.readBigUInt64LE(0);
     // A small bucket is stored inline, after its page id and sequence number.
-    return this.entriesOf(page === 0n ? value.subarray(16) : this.page(page), 0);
+    return page === 0n ? value.subarray(16) : this.page(page);
   }
 
   private metaAt(offset: number, pageBytes: number) {
@@ -58,7 +76,12 @@ export class BoltFile implements Disposable {
     const meta = page.subarray(PAGE_HEADER_BYTES);
     const isMeta = meta.readUInt32LE(0) === MAGIC && meta.readUInt32LE(4) === FORMAT_VERSION;
     if (!isMeta || meta.readUInt32LE(8) !== pageBytes) return undefined;
-    return { pageBytes, root: meta.readBigUInt64LE(16), transaction: meta.readBigUInt64LE(48) };
+    return {
+      pageBytes,
+      root: meta.readBigUInt64LE(16),
+      pageCount: meta.readBigUInt64LE(40),
+      transaction: meta.readBigUInt64LE(48),
+    };
   }
 
   private page(id: bigint): Buffer {
@@ -68,14 +91,14 @@ export class BoltFile implements Disposable {
   }
 
   private read(offset: number, bytes: number): Buffer {
+    if (offset + bytes > this.fileBytes)
+      throw this.damagedError('it refers to a page past the end of the file');
     const buffer = Buffer.alloc(bytes);
-    const count = readSync(this.descriptor, buffer, 0, bytes, offset);
-    if (count < bytes) throw this.damagedError('it refers to a page past the end of the file');
+    readSync(this.descriptor, buffer, 0, bytes, offset);
     return buffer;
   }
 
-  private entriesOf(page: Buffer, depth: number): Map<string, Buffer> {
-    const entries = new Map<string, Buffer>();
+  private *entriesOf(page: Buffer, depth: number): Iterable<BoltEntry> {
     const kind = page.readUInt16LE(8);
     const count = page.readUInt16LE(10);
     if ((kind !== BRANCH_PAGE && kind !== LEAF_PAGE) || depth > DEPTH_MAX) {
@@ -84,16 +107,14 @@ export class BoltFile implements Disposable {
     for (let i = 0; i < count; i++) {
       const offset = PAGE_HEADER_BYTES + i * ELEMENT_BYTES;
       if (kind === BRANCH_PAGE) {
-        const children = this.entriesOf(this.page(page.readBigUInt64LE(offset + 8)), depth + 1);
-        for (const [key, value] of children) entries.set(key, value);
+        yield* this.entriesOf(this.page(page.readBigUInt64LE(offset + 8)), depth + 1);
         continue;
       }
       const key = offset + page.readUInt32LE(offset + 4);
       const value = key + page.readUInt32LE(offset + 8);
       const end = value + page.readUInt32LE(offset + 12);
-      entries.set(page.toString('latin1', key, value), page.subarray(value, end));
+      yield [page.subarray(key, value), page.subarray(value, end)];
     }
-    return entries;
   }
 
   private damagedError(reason: string): TargetError {

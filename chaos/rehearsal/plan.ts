@@ -114,7 +114,7 @@ function assertOneAtATime(binaries: readonly string[]): void {
 }
 
 /** Throws unless the data is from the `--from` version, as another upgrade would be rehearsed. */
-function assertSameVersion(snapshot: string, { version }: EtcdMetadata, from: string): void {
+export function assertSameVersion(snapshot: string, { version }: EtcdMetadata, from: string): void {
   const [major, minor] = (version ?? from).split('.').map(Number);
   if (!isBefore(from, major!, minor!) && isBefore(from, major!, minor! + 1)) return;
   throw new TargetError(

@@ -108,7 +108,7 @@ async function startRestored(run: UpgradeRun, signal: AbortSignal) {
   }
 }
 
-async function saveSnapshot(cluster: RunningCluster, file: string): Promise<void> {
+export async function saveSnapshot(cluster: RunningCluster, file: string): Promise<void> {
   using client = clientOf(cluster);
   const descriptor = openSync(file, 'w');
   try {

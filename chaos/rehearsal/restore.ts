@@ -64,5 +64,7 @@ export async function restore(
   });
   if (exit === 0) return;
   const reason = error?.message ?? stderr.trim().split('\n').at(-1);
-  throw new TargetError('notReady', `${command} cannot restore ${snapshot}: ${reason}`);
+  throw new TargetError('notReady', `${command} cannot restore ${snapshot}: ${reason}`, {
+    cause: stderr,
+  });
 }

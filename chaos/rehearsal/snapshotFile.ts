@@ -7,6 +7,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 
 import { TargetError } from '../targets/target';
+import { BoltFile } from './boltFile';
 
 const CHECKSUM_BYTES = 32;
 /** The database consists of whole blocks of this size. */
@@ -19,7 +20,12 @@ export async function checkSnapshot(path: string): Promise<number> {
     (stats) => stats.size,
     (error: Error) => Promise.reject(invalid(error.message)),
   );
-  if (size > 0 && size % BLOCK_BYTES === 0) {
+  if (size === 0) throw invalid('not a complete snapshot: the file is empty');
+  const declaredBytes = declaredSizeOf(path);
+  if (declaredBytes !== undefined && size < declaredBytes) {
+    throw invalid(`not a complete snapshot: it is truncated to ${size} of ${declaredBytes} bytes`);
+  }
+  if (declaredBytes !== undefined && size % BLOCK_BYTES === 0) {
     throw invalid('a copy of a database, not a snapshot: take one with "etcdctl snapshot save"');
   }
   if (size <= BLOCK_BYTES || size % BLOCK_BYTES !== CHECKSUM_BYTES) {
@@ -37,4 +43,15 @@ export async function checkSnapshot(path: string): Promise<number> {
     throw invalid('its checksum (SHA-256) does not match its content: the file is damaged');
   }
   return size;
+}
+
+/** Returns undefined if the file does not begin like a database. */
+function declaredSizeOf(path: string): number | undefined {
+  try {
+    using file = new BoltFile(path);
+    return file.bytes;
+  } catch (error) {
+    if (error instanceof TargetError) return undefined;
+    throw error;
+  }
 }

@@ -66,12 +66,9 @@ export async function upgradeMembers(
   try {
     const scanOptions = { excludedPrefix: OWN_PREFIX, signal };
     onProgress?.('reading all keys of each member');
-    const voters = await votersAmong(client, signal);
-    const contents = await contentsOf(client, voters[0]!, scanOptions);
-    const expiries = await leaseEnds(client, contents, signal, voters[0]);
-    const before = { contents, leaseEnds: expiries, voters, names };
+    const before = await baselineOf(client, names, scanOptions);
     const initialDifferences = await compare(client, before, scanOptions);
-    onStep({ ...upgrade.firstStep(contents.keys), differences: initialDifferences });
+    onStep({ ...upgrade.firstStep(before.contents.keys), differences: initialDifferences });
     if (upgrade.isFull !== true) writer = new SteadyWriter(client, `${OWN_PREFIX}writes`);
     if (!(await replaceAll(cluster, upgrade, writer, reporter))) return false;
     await writer?.stop();
@@ -137,13 +134,24 @@ function restartsOf(cluster: RunningCluster, { older, newer }: MemberVersions) {
   return [...restarts, ...others.map((name) => ({ name, to: newer }))];
 }
 
-interface ClusterBaseline extends Baseline {
+export interface ClusterBaseline extends Baseline {
   readonly voters: readonly number[];
   readonly names: readonly string[];
 }
 
+export async function baselineOf(
+  client: EtcdClient,
+  names: readonly string[],
+  scanOptions: ScanOptions,
+): Promise<ClusterBaseline> {
+  const voters = await votersAmong(client, scanOptions.signal);
+  const contents = await contentsOf(client, voters[0]!, scanOptions);
+  const expiries = await leaseEnds(client, contents, scanOptions.signal, voters[0]);
+  return { contents, leaseEnds: expiries, voters, names };
+}
+
 /** Lists how each member differs from the baseline. For a learner, only the role is compared. */
-async function compare(
+export async function compare(
   client: EtcdClient,
   before: ClusterBaseline,
   scanOptions: ScanOptions,

@@ -21,6 +21,7 @@ const samples: Readonly<Record<string, string>> = {
   '--allow': intrusionNames.join(','),
   '--etcd-flags': '--snapshot-count=10 --debug',
   '--env': 'PATH',
+  '--memory-limit': '1GiB',
   '--members': '5',
   '--user': 'root:PASSWORD',
 };

@@ -113,5 +113,5 @@ function asJson(report: RunReport, directory: string): string {
   const rootCauses = diagnose(report);
   const [causes, upgrades] = [rootCauses.map(causeRecord), upgradeAdviceFor(rootCauses, target)];
   const details = { properties, faults, notes, causes, upgrades, replays, baseline, reach, api };
-  return `${JSON.stringify({ ...result, ...details })}\n`;
+  return `${JSON.stringify({ ...result, ...details, drill: report.drill })}\n`;
 }

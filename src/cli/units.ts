@@ -59,3 +59,9 @@ export function sizeText(bytes: number): string {
 export function defaultSize(bytes: number): { default: number; defaultText: string } {
   return { default: bytes, defaultText: sizeText(bytes) };
 }
+
+export function parseMemoryLimit(text: string): number {
+  const bytes = /^[\d.]+$/.test(text) ? Number(text) : bytesIn(text);
+  if (bytes >= MIB) return bytes;
+  throw new InvalidArgumentError('It must be a size of 1MiB or more, such as 512MiB or 4GiB.');
+}

@@ -1,7 +1,7 @@
 /** `crucible advise`: a read-only health and memory check of a live etcd cluster. */
 import { existsSync, readFileSync } from 'node:fs';
 
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command } from 'commander';
 
 import { TargetError } from '../../../chaos';
 import {
@@ -21,7 +21,7 @@ import {
   type SampleHistory,
 } from '../../advice';
 import { shellWord } from '../../basics/shell';
-import { GIB, MIB } from '../../basics/sizes';
+import { GIB } from '../../basics/sizes';
 import { counted } from '../../basics/words';
 import { columnsOf } from '../../basics/wrap';
 import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
@@ -34,7 +34,7 @@ import { examples, paragraph } from '../help/layout';
 import { markKnown, knownFlag } from '../knownOptions';
 import { warnOnError, notify, notifyFlags } from '../notify';
 import { positiveInteger } from '../numbers';
-import { bytesIn, duration, defaultSize } from '../units';
+import { parseMemoryLimit, duration, defaultSize } from '../units';
 import { adding, Mistake, replacing } from '../usage/mistake';
 import { parseTarget, withAccess, accessFlags } from '../verify/target';
 import { chosenTarget, endpointsFlag } from '../verify/targetChoice';
@@ -252,12 +252,6 @@ function metricsUrlsOf({ metrics }: AdviseOptions, urls: readonly string[]): str
   const parsed = metrics.split(',').map((url) => (url.includes('://') ? url : `http://${url}`));
   if (parsed.length === urls.length && parsed.every((url) => URL.canParse(url))) return parsed;
   throw new UsageError(`--metrics "${metrics}" needs a URL for each of ${urls.length} members`);
-}
-
-function parseMemoryLimit(text: string): number {
-  const bytes = /^[\d.]+$/.test(text) ? Number(text) : bytesIn(text);
-  if (bytes >= MIB) return bytes;
-  throw new InvalidArgumentError('It must be a size of 1MiB or more, such as 512MiB or 4GiB.');
 }
 
 const FORMAT = 'crucible advise 1';

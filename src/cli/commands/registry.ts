@@ -23,7 +23,7 @@ const summariesByAudience: Readonly<Record<string, Readonly<Record<string, strin
   },
   'Operate etcd': {
     advise: 'check the health and memory of a live etcd, and suggest fixes',
-    rehearse: 'test an etcd upgrade on a copy of your data',
+    rehearse: 'test a recovery or an upgrade on a copy of your data',
     compare: 'compare the resource use of two stores under the same load',
   },
   'Run tests for days': {

@@ -1,4 +1,4 @@
-/** `crucible rehearse`: tests an etcd upgrade on temporary local members with the user's data. */
+/** `crucible rehearse`: tests a recovery or an upgrade on local members with the user's data. */
 import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
@@ -11,10 +11,11 @@ import {
 } from '../../../chaos';
 import { commandLineOf } from '../../../reports';
 import { writeAtomically } from '../../../reports/writeAtomically';
-import { warnOnError, nameFlag } from '../notify';
+import { warnOnError } from '../notify';
 import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
 import { startTask } from '../../runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
+import { drillFlags, runDrill } from '../rehearse/drill';
 import { rehearsalPage } from '../rehearse/rehearsalPage';
 import { planFields, planText, stepText, verdictOf, verdictText } from '../rehearse/rehearsalText';
 import { UsageError } from '../../runtime/command/usageError';
@@ -26,7 +27,13 @@ import { scratchDirectory } from '../scratchDirectory';
 
 const helpSections = [
   paragraph(
-    'A snapshot (from "etcdctl snapshot save") is restored into three members. They are upgraded ' +
+    'Without --to, this is a recovery drill. A snapshot (from "etcdctl snapshot save") is ' +
+      'restored into three members. Under a small load, the drill kills the leader, lags a ' +
+      'follower, replaces a member, defragments, and restarts all. It measures each step, and ' +
+      'then compares all data. No output contains a key or a value of the snapshot.',
+  ),
+  paragraph(
+    'With --to, the restored members are upgraded ' +
       'one at a time while a client writes, and one is rolled back on the way. Then all keys, ' +
       'leases and members are compared with the restored data. Each upgrade covers one minor ' +
       'version, so 3.4 to 3.6 takes two. No password is needed. A snapshot has no Raft log, v2 ' +
@@ -38,8 +45,9 @@ const helpSections = [
       'starts empty.',
   ),
   examples(
+    ['A recovery drill', 'crucible rehearse backup.db.gz --time-limit restore=5m'],
     [
-      'A snapshot, from the etcd on PATH',
+      'An upgrade, from the etcd on PATH',
       'crucible rehearse backup.db --to etcd:/opt/etcd-3.5/etcd',
     ],
     [
@@ -53,36 +61,40 @@ const helpSections = [
   ),
   paragraph(
     'Exit codes: 0 data preserved, 1 data lost or changed, or a member did not start, 2 the real ' +
-      'upgrade can fail although the rehearsal did not, 64 bad usage or unusable data.',
+      'upgrade can fail although the rehearsal did not, 64 bad usage or unusable data. A drill ' +
+      'exits with 1 also for a damaged backup or an exceeded limit, and with 2 if inconclusive.',
   ),
 ];
 
 const flags = {
   '--from <etcd>': { help: 'current version: etcd (from PATH) or etcd:PATH', default: 'etcd' },
-  '--to <etcd>': {
-    help: 'next minor version: etcd:PATH, or etcd:PATH,PATH for several',
-    isRequired: true,
-  },
+  '--to <etcd>': 'upgrade to the next minor version: etcd:PATH, or etcd:PATH,PATH for several',
   '--etcdutl <path>':
     'tool to restore snapshots, not older than the current etcd ' +
     '(default: etcdutl next to etcd or on PATH; before 3.6 also etcdctl)',
   ...htmlFlag,
-  ...nameFlag,
-  '--json': 'print each step as a line of JSON',
+  ...drillFlags,
+  '--json': 'print the result as JSON; with --to, a line for each step',
 } satisfies Flags;
 
 type RehearseOptions = OptionsOf<typeof flags>;
 
 export function rehearseCommand(): Command {
-  return recordOptions(newCommand('rehearse', flags, helpSections))
+  const groups = {
+    'Common options':
+      '--from --to --etcdutl --etcd-flags --time-limit --memory-limit --html --name --json',
+  };
+  return recordOptions(newCommand('rehearse', flags, helpSections, groups))
     .argument('<data...>', "a snapshot file, or the members' data directories")
     .action(run);
 }
 
 async function run(sources: string[], options: RehearseOptions, command: Command): Promise<void> {
+  const snapshot = findSnapshot(sources, options);
+  if (options.to === undefined) return runDrill(sources[0]!, options, invocationOf(command));
+  assertNoDrillFlag(command);
   const binaries = [...binariesOf('--from', options.from), ...binariesOf('--to', options.to)];
   const { etcdutl, html, name, json = false } = options;
-  const snapshot = findSnapshot(sources, options);
   const startedAt = new Date();
   using task = startTask('stopping the members');
   const { signal, progress } = task;
@@ -122,6 +134,17 @@ async function run(sources: string[], options: RehearseOptions, command: Command
   const context = { name, sources, startedAt, command: commandLineOf(invocationOf(command)) };
   const page = rehearsalPage(plan!, outcome, context);
   await warnOnError(`--html ${html}`, () => writeAtomically(html, page));
+}
+
+/** An upgrade would ignore such a flag, and so seem to have met a limit that it never checked. */
+function assertNoDrillFlag(command: Command): void {
+  const given = command.options.find(
+    (option) =>
+      option.flags in drillFlags &&
+      !['--name', '--json'].includes(option.long!) &&
+      command.getOptionValueSource(option.attributeName()) === 'cli',
+  );
+  if (given) throw new UsageError(`${given.long} applies only to a drill: remove it, or --to`);
 }
 
 /** Validates the arguments up front; returns the snapshot, or undefined for data directories. */

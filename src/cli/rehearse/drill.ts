@@ -1,0 +1,104 @@
+/** `crucible rehearse` without `--to`: a recovery drill, which is stored like any other run. */
+import { accessSync, constants, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { InvalidArgumentError } from 'commander';
+
+import { drill } from '../../../chaos/rehearsal/drill/drill';
+import { restoreToolFor } from '../../../chaos/rehearsal/restore';
+import { versionOf } from '../../../chaos/targets/binaryVersions';
+import { findBinary } from '../../../chaos/targets/etcdProcess';
+import type { CliInvocation } from '../../../reports';
+import { DRILL_TARGET, timedSteps, type DrillFigures } from '../../../reports/drills';
+import { writeAtomically } from '../../../reports/writeAtomically';
+import { startTask } from '../../runtime/command/interrupt';
+import { orUsageError, UsageError } from '../../runtime/command/usageError';
+import { parseMemoryLimit, duration } from '../units';
+import type { Flags, OptionsOf } from '../flags';
+import { warnOnError } from '../notify';
+import { finishRun, planOf, runFlags } from '../runOutput';
+import { runWithReport } from '../runWithReport';
+import { scratchDirectory } from '../scratchDirectory';
+import { parseEtcdFlags } from '../verify/memberOptions';
+import { binariesOf } from './binaries';
+
+export const drillFlags = {
+  '--etcd-flags <flags>': {
+    help: 'the flags of your members, without names, files, URLs or TLS',
+    parse: parseEtcdFlags,
+  },
+  '--time-limit <limits>': {
+    help: `fail a slower step: 2m, or restore=5m,failover=3s; the steps are ${timedSteps.join(', ')}`,
+    parse: parseTimeLimits,
+  },
+  '--memory-limit <size>': {
+    help: 'fail if a member uses more memory, such as 4GiB',
+    parse: parseMemoryLimit,
+  },
+  ...runFlags,
+} satisfies Flags;
+
+type DrillOptions = OptionsOf<typeof drillFlags> & {
+  readonly from: string;
+  readonly etcdutl?: string;
+  readonly html?: string;
+};
+
+/** A limit without a name applies to the steps that have none of their own. */
+export function parseTimeLimits(
+  text: string,
+  earlier: DrillFigures['seconds'] = {},
+): DrillFigures['seconds'] {
+  const limits = { ...earlier };
+  for (const item of text.split(',')) {
+    const [, name, time] = /^(?:(.*)=)?(.*)$/s.exec(item)!;
+    const seconds = duration('seconds', { max: 86_400 })(time!);
+    const named = timedSteps.find((step) => step === name);
+    if (name === undefined) for (const step of timedSteps) limits[step] ??= seconds;
+    else if (named !== undefined) limits[named] = seconds;
+    else throw new InvalidArgumentError(`The steps are ${timedSteps.join(', ')}.`);
+  }
+  return limits;
+}
+
+function programsFor(backup: string, { from, etcdutl }: DrillOptions) {
+  orUsageError(backup, () => accessSync(backup, constants.R_OK));
+  if (!statSync(backup).isFile())
+    throw new UsageError(`${backup}: a drill needs a snapshot file; data directories need --to`);
+  const [binary, ...others] = binariesOf('--from', from);
+  if (others.length > 0) throw new UsageError('--from: a drill runs one version of etcd');
+  const command = findBinary(binary!);
+  const etcd = { command, version: versionOf(command) };
+  return { etcd, tool: restoreToolFor(etcd, etcdutl) };
+}
+
+export async function runDrill(
+  backup: string,
+  options: DrillOptions,
+  invocation: CliInvocation,
+): Promise<void> {
+  const { etcdFlags: flags = [], timeLimit, memoryLimit, html } = options;
+  using task = startTask('stopping the members');
+  const plan = { ...planOf(options, invocation, task), title: 'drill', target: DRILL_TARGET };
+  // A missing backup leaves a run too, so that the nightly report says why there was no drill.
+  const finished = await runWithReport(plan, async (directory, context) => {
+    using scratch = scratchDirectory('drill');
+    return await drill({
+      ...programsFor(backup, options),
+      ...context,
+      backup,
+      flags,
+      timeLimit,
+      memoryLimit,
+      directory,
+      scratch: scratch.path,
+      seed: plan.seed,
+      signal: task.signal,
+      onProgress: (text) => task.progress.update(text),
+      onStep: task.print,
+    });
+  });
+  finishRun(finished, options, task);
+  if (html === undefined) return;
+  const page = readFileSync(join(finished.directory, 'index.html'), 'utf8');
+  await warnOnError(`--html ${html}`, () => writeAtomically(html, page));
+}
