@@ -181,9 +181,10 @@ export function changeCounts(report: Changes): readonly string[] {
     .map(({ title, items }) => `${title.toLowerCase()}: ${items.length}`);
 }
 
-/** Returns `2 regressions`; undefined if the run had no baseline. */
+/** Returns `2 regressions`; undefined if the run had no other build as its baseline. */
 export function regressionCount(report: Changes): string | undefined {
-  if (report.baseline === undefined) return undefined;
+  if (report.baseline === undefined || report.baseline.sinceAccepted?.length === 0)
+    return undefined;
   const count = changeSections(report).find(({ kind }) => kind === 'regressions')?.items.length;
   if (count !== undefined) return counted(count, 'regression');
   const isOpen =

@@ -21,6 +21,6 @@ spec:
               image: node:22
               command: [sh, -c, cd /job && npm ci && exec ./nightly.sh]
               envFrom: [{ secretRef: { name: etcd-nightly } }] # WEBHOOK, REPORT_URL
-              resources: { requests: { cpu: '2', memory: 2Gi } }
+              resources: { requests: { cpu: '2', memory: 4Gi } }
               volumeMounts: [{ name: job, mountPath: /job }]
           volumes: [{ name: job, persistentVolumeClaim: { claimName: etcd-nightly } }]

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Tests an etcd like yours under faults, and compares it with the last accepted build. Needs WEBHOOK.
+# Tests an etcd like yours under faults, and compares it with the previous build. Needs WEBHOOK.
 # Standard output gets only the result, as Markdown. Publish only the folder `public`: the runs and
 # their logs in `nights` can hold a request that crashes etcd.
 set -eu
@@ -8,6 +8,8 @@ version=v3.6.17
 flags='--snapshot-count=10000 --auto-compaction-mode=periodic --auto-compaction-retention=1h'
 # The SHA-256 of the release's archive. If this is empty, the release's SHA256SUMS provides it.
 sha256=
+# A snapshot for a recovery drill, or a folder whose newest file is one. Empty: no drill.
+backup=${1:-${BACKUP:-}}
 
 : "${WEBHOOK:?set WEBHOOK to the URL of a chat webhook}"
 etcd=etcd-$version-linux-amd64
@@ -33,8 +35,36 @@ download() {
 report() { npx --no -- crucible report nights --known known.yaml --out public "$@"; }
 
 accept_build() {
+  # Later nights go on comparing with the build before this one.
+  if [ -x "$accepted/etcd" ]; then
+    if cmp -s "$etcd/etcd" "$accepted/etcd" && [ "$flags" = "$(cat "$accepted/flags")" ]; then return; fi
+    mkdir -p "$accepted/previous"
+    cp "$accepted/flags" "$accepted/etcd" "$accepted/previous"
+  fi
   echo "$flags" >"$accepted/flags"
   [ -n "$problem" ] || { cp "$etcd/etcd" "$accepted/new" && mv "$accepted/new" "$accepted/etcd"; }
+}
+
+# Each night has a new seed, and first replays the plans of the accepted and the earlier findings.
+# Without etcd this still stores a run, so that the report shows the gap.
+test_build() {
+  npx --no -- crucible chaos "$@" --seed "$(date -u +%FT%T)" --known known.yaml --earlier nights \
+    --baseline "accepted:$accepted" --name "$name" --target "etcd:$etcd/etcd" --etcd-flags "$flags" --out "$night"
+}
+
+drill() {
+  [ ! -d "$backup" ] || backup=$backup/$(ls -tp "$backup" | grep -Ev '(/|\.(part|tmp|sha256|md5|log))$' | head -n 1)
+  # Add your limits here, such as: --time-limit restore=5m,failover=5s --memory-limit 4GiB
+  npx --no -- crucible rehearse "$backup" --from "etcd:$etcd/etcd" --etcd-flags "$flags" \
+    --name "$name" --out "$night"
+}
+
+# Runs a command with its output in a log. The report sets the exit code, so the command must store a run.
+store_run() {
+  log=$night/$1 && shift
+  earlier=$(readlink "$night/latest" || true)
+  "$@" >"$log" 2>&1 || true
+  [ "$(readlink "$night/latest" || true)" != "$earlier" ] || : "${problem:=$(tail -n 5 "$log")}"
 }
 
 did_not_run() {
@@ -51,13 +81,10 @@ touch known.yaml
 mkdir -p "$accepted" "$night"
 is_first=
 [ -x "$accepted/etcd" ] || { is_first=1 && echo "There is no accepted build yet, so this one is taken." >&2 && accept_build; }
-earlier=$(readlink "$night/latest" || true)
-# Each night has a new seed, and first replays the plans of the accepted and the earlier findings.
-# Without etcd this still stores a run, so that the report shows the gap. The report sets the exit code.
-npx --no -- crucible chaos explore crashes kill partition rolling membership --minutes "${MINUTES:-20}" \
-  --seed "$(date -u +%FT%T)" --known known.yaml --earlier nights --baseline "accepted:$accepted" \
-  --name "$name" --target "etcd:$etcd/etcd" --etcd-flags "$flags" --out "$night" >"$night/log" 2>&1 || true
-[ "$(readlink "$night/latest" || true)" != "$earlier" ] || : "${problem:=$(tail -n 5 "$night/log")}"
+[ -z "$backup" ] || store_run drill.log drill
+# These two take a few minutes. They have their own deadline, since a search would use up their time.
+store_run core.log test_build lag memory --quick --minutes 30
+store_run log test_build explore crashes kill partition rolling membership --minutes "${MINUTES:-20}"
 # A first build that gets no verdict, as with a misspelled flag, would block every later night.
 [ -z "$is_first" ] || grep -Eqs '"verdict": ?"(ok|fail)"' "$night/latest/result.json" || rm -f "$accepted/etcd"
 if [ -n "$problem" ]; then

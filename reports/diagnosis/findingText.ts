@@ -128,8 +128,7 @@ export function verdictSummary(report: Summarized, causes: readonly RootCause[])
     const old = causes.filter(
       ({ known, witness: { trial } }) => !known && trial && trial.outcome !== 'regression',
     );
-    const start =
-      old.length > 0 ? `${counted(old.length, 'loss or crash', 'losses or crashes')}; ` : '';
+    const start = old.length > 0 ? `${counted(old.length, 'unaccepted finding')}; ` : '';
     const parts = [`${isOpen ? 'inconclusive: ' : start}${compared}`, report.caveat].filter(
       Boolean,
     );

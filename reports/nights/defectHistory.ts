@@ -8,6 +8,7 @@ import { firstResult, groupBy } from '../../src/basics/lists';
 import type { Replay } from '../changes';
 import { checkIdOf, splitCheckName } from '../checkNames';
 import { currentName } from '../diagnosis/upstream';
+import { isDrill } from '../drills';
 import { certainNamesOf, defectNamesIn, withoutFormer } from '../knownFailures';
 import type { PropertyResult } from '../runReport';
 import type { StoredRun } from './storedRuns';
@@ -37,7 +38,7 @@ interface NightRecord {
 export class DefectHistory {
   private readonly records = new Map<number, NightRecord>();
   private readonly names = new Map<NightResult, readonly string[]>();
-  readonly firstSightings = new Set<NightResult>();
+  private readonly firstSightings = new Set<NightResult>();
 
   /** `results` begins with the oldest night. */
   constructor(results: readonly NightResult[]) {
@@ -56,7 +57,8 @@ export class DefectHistory {
     if (known !== undefined) return 'known';
     // The job would otherwise pass on the second night, and accept the build with its regression.
     if (trial?.outcome === 'regression' && result.run.baseline?.sinceAccepted) return 'new';
-    return this.firstSightings.has(result) ? 'new' : 'broken';
+    // Each night has another backup, so nothing that is wrong with it has been reported before.
+    return this.firstSightings.has(result) || isDrill(result.run) ? 'new' : 'broken';
   }
 
   /** Returns the state of a failure's defect in these nights; `ok` if its test did not meet it. */

@@ -3,6 +3,7 @@ import { isApiDeviation, rankOf } from '../../models/check';
 import { groupBy } from '../../src/basics/lists';
 import { plainTitle, splitCheckName } from '../checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
+import { isDrill } from '../drills';
 import type { PropertyResult } from '../runReport';
 import {
   isConclusive,
@@ -66,7 +67,7 @@ function mergeCauses(causes: readonly RootCause[]): RootCause | undefined {
   );
 }
 
-/** Returns the latest nightly run's findings in a state: regressions first, then by severity. */
+/** Returns the last night's findings in a state: of drills, then regressions, then by severity. */
 export function nightlyFindings(
   { nights, targets }: Nights,
   wanted: NightState,
@@ -104,8 +105,15 @@ export function nightlyFindings(
   });
   const rank = ({ cause }: NightlyFinding): number => rankOf(cause?.harm ?? 'other');
   return findings.sort(
-    (a, b) => Number(isRegression(b)) - Number(isRegression(a)) || rank(a) - rank(b),
+    (a, b) =>
+      Number(isOfDrill(b)) - Number(isOfDrill(a)) ||
+      Number(isRegression(b)) - Number(isRegression(a)) ||
+      rank(a) - rank(b),
   );
+}
+
+export function isOfDrill({ tracks }: NightlyFinding): boolean {
+  return isDrill(tracks[0]!.run);
 }
 
 export function isRegression({ tracks }: NightlyFinding): boolean {

@@ -1,7 +1,9 @@
 /** What the nightly report says first: its headline, missing results, and changed versions. */
-import { counted, listed } from '../../src/basics/words';
-import { splitCheckName } from '../checkNames';
-import { missingReasonsIn } from './missing';
+import { counted, listed, shortened } from '../../src/basics/words';
+import { placeOf, splitCheckName } from '../checkNames';
+import { stateOf } from '../runReport';
+import { quotaForecasts } from './backupTrend';
+import { isSameJob } from './builds';
 import { failsNight, nightlyFindings } from './findings';
 import {
   countOf,
@@ -23,12 +25,36 @@ export interface NightHeadline {
   readonly details: readonly string[];
 }
 
+/** The start of a reason names the cause; the logs of all members may follow it. */
+const REASON_LINES_MAX = 3;
+const REASON_LENGTH_MAX = 400;
+const REASONS_MAX = 3;
+
+/** Says why checks of the last night were inconclusive, with the most frequent reason first. */
+function reasonLines({ nights }: Nights): readonly string[] {
+  const results = (nights.at(-1)?.runs ?? []).flatMap(({ properties }) => properties);
+  const open = results.filter((result) => stateOf(result) === 'unknown');
+  const byReason = groupBy(open, ({ title, reason = title }) =>
+    shortened(reason.split('\n', REASON_LINES_MAX).join(' '), REASON_LENGTH_MAX),
+  );
+  const lines = [...byReason]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([reason, same]) => {
+      const tests = [...new Set(same.flatMap((result) => placeOf(result) ?? []))];
+      return `Reason: ${reason}${tests.length > 0 ? ` (in ${listed(tests, 4)})` : ''}`;
+    });
+  const { length } = lines.splice(REASONS_MAX);
+  return length === 0 ? lines : [...lines, `The report has ${counted(length, 'more reason')}`];
+}
+
 /** Returns a sentence for each result that is missing from the latest nightly run. */
 function missingResultLines({ nights, targets }: Nights): readonly string[] {
   const last = nights.length - 1;
-  const missing = nights.at(-1)?.missing ?? [];
+  const { missing = [], runs: lastRuns = [] } = nights.at(-1) ?? {};
   const absentTargets = targets
     .filter((target) => nightStateOf(target, last) === undefined && wasConclusive(target, last - 1))
+    // After an upgrade, the same job has another target.
+    .filter(({ tracks }) => !tracks.some(({ run }) => lastRuns.some((one) => isSameJob(one, run))))
     .map(({ target }) => `${target} produced no result, unlike in the previous nightly run`);
   const inconclusive = targets
     .filter(({ target }) => !missing.some((run) => run.target === target))
@@ -93,9 +119,10 @@ export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline
       : [`${counted(ongoing.length, 'earlier finding')} on ${targetsOf(ongoing)}`];
   const otherLines = (inconclusiveCount: number): readonly string[] => [
     ...(fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : []),
-    ...missingReasonsIn(nightly.nights.at(-1)?.runs ?? []).map((reason) => `Reason: ${reason}`),
     ...countLine(inconclusiveCount, 'inconclusive check'),
+    ...reasonLines(nightly),
     ...countLine(total('known'), 'known failure'),
+    ...quotaForecasts(nightly.nights),
   ];
   const headline = (sentence: string, ...details: readonly string[]): NightHeadline => ({
     tone: nightVerdict(nightly, isOnlyNew),

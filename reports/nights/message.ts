@@ -1,12 +1,19 @@
-/** The chat message of a night: its headline, what is new, what has changed, and the work done. */
-import type { Finding } from '../../models/check';
+/** The chat message of a night: its headline, what is new, what has changed, and what to do. */
 import { escapeChat } from '../../src/basics/escapes';
-import { sum } from '../../src/basics/lists';
+import { firstResult, sum } from '../../src/basics/lists';
 import { counted, listed } from '../../src/basics/words';
 import { targetText } from '../checkNames';
 import { causeTitle, expiryLines, redactCause } from '../diagnosis/findingText';
-import { isRegression, nightlyFindings, type NightlyFinding } from './findings';
-import { environmentChanges, nightHeadline } from './headline';
+import { drillLines } from '../drills';
+import { describeChange } from './builds';
+import {
+  failsNight,
+  isOfDrill,
+  isRegression,
+  nightlyFindings,
+  type NightlyFinding,
+} from './findings';
+import { environmentChanges, nightHeadline, nightVerdict } from './headline';
 import type { Nights } from './nights';
 import type { StoredRun } from './storedRuns';
 
@@ -23,46 +30,67 @@ function subjectOf(runs: readonly StoredRun[]): string {
 }
 
 /** Only a shrunk plan shows that a fault was needed. */
-function describeFaults({ neededFaults, fault }: Finding): string {
-  if (neededFaults === undefined) return fault ? `; seen after ${fault.name}` : '';
+function describeFaults({ tracks, parts }: NightlyFinding): string {
+  const findings = tracks.flatMap(({ property }) => property.finding ?? []);
+  const neededFaults = firstResult(findings, (finding) => finding.neededFaults);
+  if (neededFaults === undefined) {
+    const fault = firstResult(findings, (finding) => finding.fault);
+    if (fault !== undefined) return `; seen after ${fault.name}`;
+    return parts.length > 0 ? `; seen in ${listed(parts, 3)}` : '';
+  }
   return neededFaults.length === 0 ? '; needs no fault' : `; needs: ${listed(neededFaults)}`;
 }
 
 function findingLine(finding: NightlyFinding): string {
-  const { title, cause } = finding;
-  if (cause === undefined) return title;
-  const isOld = cause.witness.trial?.outcome === 'both';
-  const label = isRegression(finding) ? 'regression: ' : isOld ? 'old, first seen tonight: ' : '';
-  return label + causeTitle(redactCause(cause)) + describeFaults(cause.finding);
+  if (finding.cause === undefined) return finding.title;
+  const cause = redactCause(finding.cause);
+  if (isOfDrill(finding)) return `${causeTitle(cause)}: ${cause.seen}`;
+  const text = causeTitle(cause) + describeFaults(finding);
+  if (isRegression(finding)) return `regression: ${text}`;
+  if (!failsNight(finding)) return `${text}; only a deviation of the API`;
+  return cause.witness.trial?.outcome === 'both' ? `${text}; the previous build has it too` : text;
 }
 
 function buildLines({ baseline, target }: StoredRun): readonly string[] {
-  const changes = baseline?.sinceAccepted;
+  const changes = baseline?.sinceAccepted?.map(describeChange);
   if (changes === undefined) return [];
-  if (changes.length === 0) return ['The build and its flags are the accepted ones.'];
+  if (changes.length === 0) return ['There is no other build to compare with.'];
   const old = baseline!.target;
   const version = old.version === target.version ? [] : [`${targetText(old)} → ${target.version}`];
-  return [`Changed since the accepted build: ${[...version, ...changes].join('; ')}`];
+  return [`Changed since the previous build: ${[...version, ...changes].join('; ')}`];
+}
+
+function nextSteps(all: Nights, acceptCommand: string | undefined): readonly string[] {
+  const failing = nightlyFindings(all, 'new').filter(failsNight);
+  const ofBuild = failing.filter((finding) => !isOfDrill(finding));
+  const steps = [
+    failing.some(isOfDrill) && 'correct what the drill has found, and run it on a new backup',
+    ofBuild.some(isRegression) &&
+      'keep this change out of production, correct it, and run the job again',
+    ofBuild.length > 0 &&
+      `read the findings in the report${acceptCommand ? `; to accept them, run ${acceptCommand}` : ''}`,
+    nightVerdict(all, true) === 'unknown' &&
+      'correct the reason above, or give the job more minutes if it ran out of time',
+  ];
+  return steps.flatMap((step) => (step ? `To do: ${step}` : []));
 }
 
 function caseCountOf({ properties }: StoredRun): number {
   return Math.max(0, ...properties.map(({ evidence }) => evidence.counts?.['cases'] ?? 0));
 }
 
-export function messageOf(all: Nights): string {
+function capped(lines: readonly string[]): readonly string[] {
+  const restCount = lines.length - FINDINGS_MAX;
+  return restCount > 0 ? [...lines.slice(0, FINDINGS_MAX), `and ${restCount} more`] : lines;
+}
+
+export function messageOf(all: Nights, acceptCommand?: string): string {
   const { sentence, details } = nightHeadline(all);
   const { runs = [] } = all.nights.at(-1) ?? {};
-  const firstSeen = nightlyFindings(all, 'known').filter(({ tracks }) =>
-    tracks.every(
-      ({ isFirstSighting, property }) => isFirstSighting && property.trial?.outcome === 'both',
-    ),
-  );
   const findings = [
-    ...[...nightlyFindings(all, 'new'), ...firstSeen].map(findingLine),
-    ...all.targets.flatMap(({ fixed }) => fixed.map(({ title }) => `fixed: ${title}`)),
+    ...capped(nightlyFindings(all, 'new').map(findingLine)),
+    ...capped(all.targets.flatMap(({ fixed }) => fixed.map(({ title }) => `fixed: ${title}`))),
   ];
-  const rest = findings.splice(FINDINGS_MAX);
-  if (rest.length > 0) findings.push(`and ${rest.length} more`);
   const caseCount = sum(runs.map(caseCountOf));
   const lines = [
     `${subjectOf(runs)}: ${sentence}`,
@@ -72,6 +100,8 @@ export function messageOf(all: Nights): string {
     ...new Set(runs.flatMap(buildLines)),
     ...environmentChanges(all).map((change) => `Changed since the night before: ${change}`),
     ...(caseCount > 0 ? [`Ran ${counted(caseCount, 'generated case')}.`] : []),
+    ...runs.flatMap(({ drill }) => (drill ? drillLines(drill) : [])),
+    ...nextSteps(all, acceptCommand),
   ];
   return lines.map(escapeChat).join('\n');
 }

@@ -3,6 +3,7 @@ import { groupBy } from '../../src/basics/lists';
 import type { Replay } from '../changes';
 import { checkNameOf } from '../checkNames';
 import type { MissingRun, PropertyResult } from '../runReport';
+import { replaces } from './builds';
 import { DefectHistory, nightStates, type NightResult, type NightState } from './defectHistory';
 import { missingRunsIn } from './missing';
 import type { StoredRun, UnreadableRun } from './storedRuns';
@@ -13,6 +14,8 @@ export interface Night {
   /** Start time of the first test run of this night, in ISO 8601. */
   readonly startedAt: string;
   readonly runs: readonly StoredRun[];
+  /** The runs that a corrected rerun has replaced. They are not among `runs`. */
+  readonly replaced: readonly StoredRun[];
   /** Runs and shards that should have produced a verdict but did not. */
   readonly missing: readonly MissingRun[];
 }
@@ -26,8 +29,6 @@ export interface CheckTrack {
   /** The newest result; `run` is the run that produced it. */
   readonly property: PropertyResult;
   readonly run: StoredRun;
-  /** For a failure of the last night: whether no earlier night had its defect. */
-  readonly isFirstSighting?: boolean;
 }
 
 export interface TargetNights {
@@ -53,9 +54,9 @@ const NIGHT_MS = 12 * 3_600_000;
 /** Maximum number of nightly runs shown in detail. Older ones still decide what is new. */
 const NIGHTS_MAX = 30;
 
-function groupByNight(
+export function groupByNight(
   runs: readonly StoredRun[],
-  unreadable: readonly UnreadableRun[],
+  unreadable: readonly UnreadableRun[] = [],
 ): readonly Night[] {
   const nights: { startedAt: string; runs: StoredRun[] }[] = [];
   const datedRuns = runs.filter(({ startedAt }) => !Number.isNaN(Date.parse(startedAt)));
@@ -71,7 +72,11 @@ function groupByNight(
       ({ writtenAt }) => night === nights.at(-1) && writtenAt >= night.startedAt,
     );
     const damagedRuns = damaged.map(({ path }) => ({ name: path }));
-    return { ...night, missing: [...missingRunsIn(night.runs), ...damagedRuns] };
+    const replaced = night.runs.filter((run, i) =>
+      night.runs.slice(i + 1).some((later) => replaces(later, run)),
+    );
+    const kept = night.runs.filter((run) => !replaced.includes(run));
+    return { ...night, runs: kept, replaced, missing: [...missingRunsIn(kept), ...damagedRuns] };
   });
 }
 
@@ -83,7 +88,7 @@ function resultsWithTarget(run: StoredRun): readonly PropertyResult[] {
 }
 
 /** Returns the results of a nightly run, each with its target and the name of its check. */
-function resultsOf({ runs }: Night, night: number): NightResult[] {
+function resultsOf(runs: readonly StoredRun[], night: number): NightResult[] {
   return runs.flatMap((run) =>
     resultsWithTarget(run).map((property) => {
       const { target = run.label } = property;
@@ -93,16 +98,19 @@ function resultsOf({ runs }: Night, night: number): NightResult[] {
 }
 
 /** A build still has its regressions in a night that misses them, and must not be accepted then. */
-function lastingRegressions(nights: readonly (readonly NightResult[])[]): readonly NightResult[] {
+function lastingRegressions(
+  nights: readonly (readonly NightResult[])[],
+  replaced: readonly NightResult[],
+): readonly NightResult[] {
   const night = nights.length - 1;
   const buildOf = ({ target, run }: NightResult): string =>
     [target, run.baseline?.sinceAccepted].join();
   const builds = new Set(
     nights[night]!.filter(({ run }) => run.baseline?.sinceAccepted).map(buildOf),
   );
-  const regressions = nights
-    .flat()
-    .filter((one) => one.property.trial?.outcome === 'regression' && builds.has(buildOf(one)));
+  const regressions = [...nights.flat(), ...replaced].filter(
+    (one) => one.property.trial?.outcome === 'regression' && builds.has(buildOf(one)),
+  );
   return [...groupBy(regressions, (one) => buildOf(one) + one.property.trial!.signature).values()]
     .filter((same) => same.every((one) => one.night < night))
     .map(([first]) => ({ ...first!, night }));
@@ -123,8 +131,12 @@ export function nightsOf(
   unreadable: readonly UnreadableRun[] = [],
 ): Nights {
   const all = groupByNight(runs, unreadable);
-  const results = all.map(resultsOf);
-  results.at(-1)?.push(...lastingRegressions(results));
+  const results = all.map((night, i) => resultsOf(night.runs, i));
+  const replaced = resultsOf(
+    all.flatMap((night) => night.replaced),
+    -1,
+  );
+  results.at(-1)?.push(...lastingRegressions(results, replaced));
   const shown = results.slice(-NIGHTS_MAX);
   const names = shown.toReversed().flatMap((night) => night.map(({ target }) => target).sort());
   const byTarget = groupBy(results.flat(), ({ target }) => target);
@@ -154,7 +166,6 @@ function targetNights(
     .map((result) => ({
       ...result,
       states: history.statesOf(result, shown),
-      isFirstSighting: history.firstSightings.has(result),
     }));
   const isIncomplete = shown.map((i) => nights[i]!.missing.some((run) => run.target === target));
   return { target, tracks, failures, fixed: history.fixedIn(shown.at(-1)!), isIncomplete };

@@ -6,6 +6,7 @@ import type { Verdict } from '../runReport';
 import { writeAtomically } from '../writeAtomically';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
+import { withTrendChecks } from './backupTrend';
 import { messageOf } from './message';
 import { nightsOf } from './nights';
 import { nightHeadline, nightVerdict } from './headline';
@@ -30,15 +31,17 @@ export interface NightsOptions {
   readonly mark?: (run: StoredRun) => StoredRun;
   /** Whether the job passes in spite of the findings of earlier nights. Default false. */
   readonly isOnlyNew?: boolean | undefined;
+  /** The command that accepts the findings, for the message. Default none. */
+  readonly acceptCommand?: string;
 }
 
 /** Writes the nightly report. Returns undefined if the folder contains no runs. */
 export function writeNights(
   folder: string,
-  { out = folder, mark = (run) => run, isOnlyNew = false }: NightsOptions = {},
+  { out = folder, mark = (run) => run, isOnlyNew = false, acceptCommand }: NightsOptions = {},
 ): NightsDocuments | undefined {
   const stored = storedRuns(folder);
-  const runs = stored.runs.map(mark);
+  const runs = withTrendChecks(stored.runs).map(mark);
   if (runs.length === 0) return undefined;
   const all = nightsOf(runs, stored.unreadable);
   const directory = resolve(out);
@@ -55,6 +58,6 @@ export function writeNights(
     verdict: nightVerdict(all, false),
     newVerdict: nightVerdict(all, true),
     sentence: nightHeadline(all).sentence,
-    message: messageOf(all),
+    message: messageOf(all, acceptCommand),
   };
 }

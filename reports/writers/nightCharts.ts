@@ -1,7 +1,9 @@
-/** Draws sparklines of the test volume per night, which reveal a pass with little testing. */
+/** Draws sparklines by night: of the drills, and of the test volume, which reveals a weak pass. */
+import { bytesText } from '../../src/advice';
+import { isDrill, timedSteps } from '../drills';
 import type { Nights } from '../nights/nights';
 import type { StoredRun } from '../nights/storedRuns';
-import { groupDigits, faultCountOf } from '../runReport';
+import { formatSeconds, groupDigits, faultCountOf } from '../runReport';
 import { html, type Markup, type Content, tag, section } from './markup';
 import { sum } from '../../src/basics/lists';
 import { table } from './table';
@@ -12,7 +14,7 @@ interface Measure {
   readonly format: (value: number) => string;
 }
 
-const measures: readonly Measure[] = [
+const volume: readonly Measure[] = [
   {
     title: 'operations',
     compute: (runs) => sum(runs.map((r) => r.operations)),
@@ -30,6 +32,19 @@ const measures: readonly Measure[] = [
     format: (value) => `${groupDigits(Math.round(value))} MiB`,
   },
 ];
+
+const backupSizes: readonly Measure[] = [
+  { title: 'keys', compute: ([run]) => run!.drill?.keys, format: groupDigits },
+  { title: 'revision', compute: ([run]) => run!.drill?.revision, format: groupDigits },
+  { title: 'database', compute: ([run]) => run!.drill?.databaseBytes, format: bytesText },
+  { title: 'peak member memory', compute: ([run]) => run!.drill?.memoryBytes, format: bytesText },
+];
+
+const recoveryTimes = timedSteps.map((title): Measure => ({
+  title,
+  compute: ([run]) => run!.drill?.seconds[title],
+  format: formatSeconds,
+}));
 
 const WIDTH = 160;
 const HEIGHT = 32;
@@ -59,9 +74,24 @@ export function sparkline(values: readonly (number | undefined)[]): Markup {
   </svg>`;
 }
 
-export function nightCharts({ nights, targets }: Nights): Content {
+export function nightCharts(all: Nights): Content {
+  return [
+    chartSection(all, 'Backups', backupSizes, isDrill),
+    chartSection(all, 'Recovery times on this machine', recoveryTimes, isDrill),
+    chartSection(all, 'Test volume', volume, (run) => !isDrill(run)),
+  ];
+}
+
+function chartSection(
+  { nights, targets }: Nights,
+  heading: string,
+  measures: readonly Measure[],
+  isShown: (run: StoredRun) => boolean,
+): Content {
   const rows = targets.flatMap(({ target }) => {
-    const runsByNight = nights.map(({ runs }) => runs.filter(({ label }) => label === target));
+    const runsByNight = nights.map(({ runs }) =>
+      runs.filter((run) => run.label === target && isShown(run)),
+    );
     const cells = measures.map(({ compute, format }) => {
       const values = runsByNight.map((runs) => (runs.length === 0 ? undefined : compute(runs)));
       const last = values.at(-1);
@@ -72,5 +102,5 @@ export function nightCharts({ nights, targets }: Nights): Content {
   });
   const columns = measures.map(({ title }) => ({ title, label: title }));
   const charts = table([{ isHeader: true }, ...columns], rows, { look: 'sparklines' });
-  return rows.length > 0 && section('Test volume', charts, { class: 'open figures' });
+  return rows.length > 0 && section(heading, charts, { class: 'open figures' });
 }

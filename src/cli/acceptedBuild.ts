@@ -1,24 +1,32 @@
 /** `--baseline accepted:DIR`: the etcd that a nightly job has accepted, with its own flags. */
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { TargetChoice } from '../../chaos';
-import { findBinary } from '../../chaos/targets/etcdProcess';
+import { findOnPath } from '../../chaos/targets/etcdProcess';
+import { ACCEPTED_PREFIX, changesBetween, type NightlyBuild } from '../../reports/nights/builds';
 import { orUsageError, UsageError } from '../runtime/command/usageError';
 import { readText } from '../runtime/textFile';
 import { parseEtcdFlags } from './verify/memberOptions';
 import type { TargetOptions } from './verify/targetOptions';
 
-const PREFIX = 'accepted:';
 const FLAGS_BYTES_MAX = 65_536;
 
-/** Returns undefined if the baseline is named in another way. */
-export function acceptedBuildIn(
-  baseline: string,
-): Pick<TargetOptions, 'target' | 'etcdFlags'> | undefined {
-  if (!baseline.startsWith(PREFIX)) return undefined;
-  const directory = baseline.slice(PREFIX.length);
+type BuildOptions = Pick<TargetOptions, 'target' | 'etcdFlags'>;
+
+/**
+ * Returns the accepted build, and then the one that it has replaced, if the folder keeps that.
+ * Returns none if the baseline is named in another way.
+ */
+export function acceptedBuildsIn(baseline: string): readonly BuildOptions[] {
+  if (!baseline.startsWith(ACCEPTED_PREFIX)) return [];
+  const directory = baseline.slice(ACCEPTED_PREFIX.length);
+  const previous = join(directory, 'previous');
+  return (existsSync(join(previous, 'etcd')) ? [directory, previous] : [directory]).map(buildIn);
+}
+
+function buildIn(directory: string): BuildOptions {
   const file = join(directory, 'flags');
   const etcdFlags = orUsageError(`--baseline: ${file}`, () =>
     parseEtcdFlags(readText(file, FLAGS_BYTES_MAX)),
@@ -26,17 +34,16 @@ export function acceptedBuildIn(
   return { target: `etcd:${directory}/etcd`, etcdFlags };
 }
 
-function partsOf(choice: TargetChoice): Readonly<Record<string, string>> {
+function partsOf(choice: TargetChoice): NightlyBuild {
   if (choice.kind !== 'etcd' || choice.newer)
-    throw new UsageError(`--baseline ${PREFIX}DIR needs a target with one etcd binary`);
-  const hash = createHash('sha256').update(readFileSync(findBinary(choice.binary ?? 'etcd')));
-  return { binary: hash.digest('hex').slice(0, 12), flags: choice.flags?.join(' ') ?? 'none' };
+    throw new UsageError(`--baseline ${ACCEPTED_PREFIX}DIR needs a target with one etcd binary`);
+  // A missing binary is reported later, as the result of a run.
+  const path = findOnPath(choice.binary ?? 'etcd');
+  const hash = path && createHash('sha256').update(readFileSync(path)).digest('hex');
+  return { binary: hash?.slice(0, 12) ?? '', flags: choice.flags ?? [] };
 }
 
-/** Says how the target differs from the accepted build. */
+/** Says how the target differs from an accepted build. */
 export function changesSince(accepted: TargetChoice, target: TargetChoice): readonly string[] {
-  const old = partsOf(accepted);
-  return Object.entries(partsOf(target)).flatMap(([name, value]) =>
-    old[name] === value ? [] : `${name}: ${old[name]} → ${value}`,
-  );
+  return changesBetween(partsOf(accepted), partsOf(target));
 }

@@ -4,7 +4,7 @@ import { parseDiff } from '../../chaos/reach/diff';
 import { MIB } from '../basics/sizes';
 import { orUsageError, UsageError } from '../runtime/command/usageError';
 import { readText } from '../runtime/textFile';
-import { acceptedBuildIn } from './acceptedBuild';
+import { acceptedBuildsIn, changesSince } from './acceptedBuild';
 import type { Flags, OptionsOf } from './flags';
 import { parseTarget } from './verify/target';
 import { targetFromOptions, type TargetOptions } from './verify/targetOptions';
@@ -39,15 +39,19 @@ export function baselineFromOptions(
   if (baseline === undefined && failsOnChange && !mayHaveRecord)
     throw new UsageError('--fail-on-change needs --baseline TARGET');
   if (baseline === undefined) return undefined;
-  const accepted = acceptedBuildIn(baseline);
+  const [accepted, previous] = acceptedBuildsIn(baseline);
   const own = { ...options, target: baseline, ...accepted };
   if (
     [options, own].some(({ target, runtime }) => parseTarget(target, runtime).kind === 'endpoints')
   )
     throw new UsageError('--baseline compares two stores that crucible starts, not a live cluster');
   // The target has printed the notes about these settings already.
+  const choiceOf = (build: TargetOptions): TargetChoice =>
+    targetFromOptions(build, () => undefined);
+  // The night that accepted a build may have missed a regression, so the comparison goes on.
+  const isUnchanged = previous && changesSince(choiceOf(own), choiceOf(options)).length === 0;
   return {
-    target: targetFromOptions(own, () => undefined),
+    target: choiceOf(isUnchanged ? { ...own, ...previous } : own),
     isAccepted: accepted !== undefined,
     failsOnChange,
   };

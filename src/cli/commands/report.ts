@@ -11,12 +11,15 @@ import {
   chatMessageOf,
   type RunReport,
 } from '../../../reports';
+import { isDrill } from '../../../reports/drills';
+import { groupByNight } from '../../../reports/nights/nights';
 import { storedRuns } from '../../../reports/nights/storedRuns';
 import { withoutFixed } from '../../../reports/storedPlans';
 import { notify, chatFlags } from '../notify';
 import { accept, markKnown, knownFlags, type KnownFile } from '../knownOptions';
 import { renderText, rowsFlags } from '../runOutput';
 import { UsageError } from '../../runtime/command/usageError';
+import { shellWord } from '../../basics/shell';
 import { columnsOf, fitLines } from '../../basics/wrap';
 import { examples } from '../help/layout';
 import { Mistake } from '../usage/mistake';
@@ -106,6 +109,9 @@ async function reportNights(folder: string, options: ReportOptions): Promise<boo
     out: options.out ?? folder,
     mark: (run) => markKnown(run, known),
     isOnlyNew: options.onlyNew,
+    acceptCommand:
+      `npx crucible report ${shellWord(folder)} ` +
+      `--known ${shellWord(known?.path ?? 'known.yaml')} --update-known`,
   });
   if (documents === undefined) return false;
   print(documents.paths, options, () =>
@@ -119,7 +125,11 @@ async function reportNights(folder: string, options: ReportOptions): Promise<boo
 
 /** Accepts the findings of all runs in a folder, except those that a later run showed fixed. */
 function acceptNights(folder: string, known: KnownFile): KnownFile {
-  const runs = withoutFixed(storedRuns(folder).runs).filter(({ isInterrupted }) => !isInterrupted);
+  const all = storedRuns(folder).runs;
+  const replaced = groupByNight(all).flatMap((night) => night.replaced);
+  // An entry for one damaged backup would accept every later one.
+  const current = all.filter((run) => !replaced.includes(run) && !isDrill(run));
+  const runs = withoutFixed(current).filter(({ isInterrupted }) => !isInterrupted);
   return runs.length === 0 ? { ...known, isUpdated: false } : accept(runs, known);
 }
 

@@ -1,9 +1,10 @@
 /**
  * Runs the CI templates on pairs of fake builds, and prints their exit codes by the truth:
  *
- *   node -r esbuild-register src/cli/testing/stories/templates/main.ts [COUNT] [FIRST_SEED]
+ * node -r esbuild-register src/cli/testing/stories/templates/main.ts [COUNT] [FIRST_SEED] [TEMPLATE]
  *
- * With a count of 1, it prints the story and the output of its run.
+ * With a count of 1, it prints the story and the output of its run. A template, such as
+ * `unchanged nights`, leaves out the stories of the others.
  */
 import { addTo } from '../../../../basics/lists';
 import { allExcuses } from './excuses';
@@ -11,10 +12,11 @@ import { drawStory, tell } from './story';
 
 const EXAMPLES_MAX = 12;
 
-async function main(count = 2_000, firstSeed = 1): Promise<void> {
+async function main(count: number, firstSeed: number, template?: string): Promise<void> {
   const seeds = new Map<string, number[]>(allExcuses.map((name) => [`green, as ${name}`, []]));
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
     const story = drawStory(seed);
+    if (template !== undefined && story.template !== template) continue;
     const { code, truth, excuses, output } = await tell(story, seed);
     const defects = story.defects.map(({ name, planted }) => [name, planted?.symptoms].join());
     if (count === 1) console.log(JSON.stringify({ ...story, defects }), `\n${output}`);
@@ -26,4 +28,5 @@ async function main(count = 2_000, firstSeed = 1): Promise<void> {
       console.log(`${name}: ${all.length} (${all.slice(0, EXAMPLES_MAX).join(' ')})`);
 }
 
-void main(...process.argv.slice(2).map(Number));
+const [count = 2_000, firstSeed = 1, template] = process.argv.slice(2);
+void main(Number(count), Number(firstSeed), template);

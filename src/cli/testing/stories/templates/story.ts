@@ -35,6 +35,8 @@ export interface Story extends Conditions {
   readonly oldRates: readonly number[];
   readonly change: keyof typeof changes;
   readonly accepted: keyof typeof acceptances;
+  /** Whether an unchanged build has replaced another, which is then its baseline. Default false. */
+  readonly hasPrevious?: boolean;
 }
 
 const stories: fc.Arbitrary<Story> = fc
@@ -71,6 +73,7 @@ const stories: fc.Arbitrary<Story> = fc
         'a run',
         ...(Object.keys(acceptances) as Story['accepted'][]),
       ),
+      hasPrevious: fc.boolean(),
     }),
   );
 
@@ -108,6 +111,10 @@ export async function tell(story: Story, seed: number): Promise<Told> {
   place.write('nights/.accepted/flags', '--snapshot-count=10000');
   for (const folder of ['base/bin', 'nights/.accepted']) place.write(`${folder}/etcd`, 'old');
   place.write('branch/bin/etcd', template === 'unchanged nights' ? 'old' : 'new');
+  if (story.hasPrevious && template === 'unchanged nights') {
+    place.write('nights/.accepted/previous/etcd', 'older');
+    place.write('nights/.accepted/previous/flags', '--snapshot-count=10000');
+  }
   const acceptance = acceptances[accepted];
   const past = buildOf(1);
   const isCommand = acceptance.startsWith('verify');
@@ -117,8 +124,12 @@ export async function tell(story: Story, seed: number): Promise<Told> {
       `${acceptance} etcd:branch/bin/etcd --seed past --known known.yaml --update-known --out past`,
       past,
     );
-  if (template === 'unchanged nights')
+  if (template === 'unchanged nights') {
     await night(place, story, `${seed}-before`, [past, buildOf(1)]);
+    // This is the command that the message of that night suggests.
+    if (accepted !== 'nothing')
+      await place.crucible('report nights --known known.yaml --update-known');
+  }
   const builds = [buildOf(0), buildOf(1)] as const;
   const run = await (template === 'pull request' ? pullRequest : night)(
     place,
@@ -158,7 +169,9 @@ async function night(place: Workplace, { minutes }: Story, seed: string, builds:
       $flags: '--snapshot-count=10000',
       $night: `nights/${seed}`,
     });
-  await place.crucible(lineOf('chaos explore'), ...builds);
+  place.nextDay();
+  for (const tests of ['lag memory', 'explore crashes'])
+    await place.crucible(`chaos ${lineOf(tests)} ${lineOf('--seed')}`, ...builds);
   const { output } = place;
   const code = await place.crucible(`${lineOf('report nights')} ${lineOf('--exit-code')}`);
   return { code, report: place.result(`nights/${seed}`), output };
@@ -172,11 +185,14 @@ function truthOf(
   const { template, change, accepted } = story;
   const changed = story.defects[0]!;
   if (change === 'none' || change === 'fix') {
-    // A night is meant to fail for an old loss, crash or hang that it sees for the first time.
+    // A night is meant to fail once for each defect that is worse than a deviation of the API.
     const isNews =
       template !== 'pull request' && seen.some((one) => isSevere(one) && !seenBefore.includes(one));
+    if (template === 'unchanged nights') {
+      const kind = story.hasPrevious ? 'with a previous build' : 'of the only build';
+      return `a second night ${kind}${isNews ? ' first saw a severe defect' : ''}`;
+    }
     if (isNews) return 'a night first saw an old, severe defect';
-    if (template === 'unchanged nights') return 'one build in two nights';
     return change === 'fix' ? 'a fix' : 'equal builds';
   }
   if (!seen.includes(changed)) return 'no test met the change';
@@ -199,8 +215,6 @@ function truthOf(
 }
 
 function isSevere({ finding, planted }: FakeDefect): boolean {
-  const mild = ['wrong', 'wrongByRequest', 'missed'];
-  return (
-    finding?.category === 'data' || planted?.symptoms.some((one) => !mild.includes(one)) === true
-  );
+  const mild = ['wrong', 'wrongByRequest'];
+  return finding !== undefined || planted?.symptoms.some((one) => !mild.includes(one)) === true;
 }

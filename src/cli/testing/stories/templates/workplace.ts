@@ -9,7 +9,7 @@ import { surroundings } from '../../../runPreset';
 import { machine, type FakeBuild } from './fakeBuild';
 import { onVirtualTime } from './virtualTime';
 
-const DAY_MS = 86_400_000;
+const HOUR_MS = 3_600_000;
 const FIRST_DAY_MS = Date.UTC(2027, 0, 1);
 
 /** Returns a command of a template in the manual, with these values in place of its shell words. */
@@ -19,7 +19,7 @@ export function templateLine(
   values: Readonly<Record<string, string>>,
 ): string {
   const text = readFileSync(join(packageDirectory(), 'docs/nightly', file), 'utf8');
-  let [line] = RegExp(`${start}.*?(?= 2?>| "\\$@"| --webhook)`).exec(
+  let [line] = RegExp(`${start}.*?(?= 2?>| "\\$@"| --webhook|\\n)`).exec(
     text.replaceAll(/ \\\n */g, ' '),
   )!;
   for (const [name, value] of Object.entries(values)) line = line.replaceAll(name, value);
@@ -29,9 +29,14 @@ export function templateLine(
 
 export class Workplace implements Disposable {
   private readonly directory = mkdtempSync(join(tmpdir(), 'crucible-story-'));
-  private day = 0;
+  private hour = 0;
   /** What the last command printed. */
   output = '';
+
+  /** Each command takes an hour, so those before the next call belong to one night. */
+  nextDay(): void {
+    this.hour += 24;
+  }
 
   write(file: string, text: string): void {
     mkdirSync(dirname(join(this.directory, file)), { recursive: true });
@@ -65,7 +70,7 @@ export class Workplace implements Disposable {
     process.chdir(this.directory);
     try {
       const words = line.split(' ');
-      const startMs = FIRST_DAY_MS + (target ? ++this.day : this.day) * DAY_MS;
+      const startMs = FIRST_DAY_MS + ++this.hour * HOUR_MS;
       await onVirtualTime(startMs, () => buildProgram(words).parseAsync(words, { from: 'user' }));
       return Number(process.exitCode ?? 0);
     } finally {
