@@ -11,6 +11,7 @@ import { saveSnapshot } from '../chaos/rehearsal/rehearse';
 import { inParallel } from '../chaos/stage/writer';
 import { etcdProcess } from '../chaos/targets/etcdProcess';
 import { clientOf } from '../chaos/targets/storeClient';
+import { op } from '../src/history';
 
 const objectBytes = { pods: 6_000, events: 600, secrets: 2_500, configmaps: 1_500, leases: 500 };
 const OBJECTS_PER_ROUND = 200;
@@ -25,12 +26,13 @@ async function main(binary: string, megabytes: string, file: string): Promise<vo
     const lease = String(round);
     await client.leaseGrant({ lease, ttlSeconds: 3_660 });
     await inParallel(OBJECTS_PER_ROUND, 32, async (i) => {
-      for (const [kind, bytes] of Object.entries(objectBytes)) {
+      const success = Object.entries(objectBytes).map(([kind, bytes]) => {
         // A quarter of the writes update an object.
         const key = `/registry/${kind}/namespace-${round}/hunter2-${i % 150}`;
         const value = `k8s\0hunter2${randomBytes(bytes / 2).toString('hex')}`;
-        await client.put({ key, value, ...(kind === 'events' && { lease }) });
-      }
+        return op.put(key, value, kind === 'events' ? { lease } : {});
+      });
+      await client.txn({ compare: [], success, failure: [] });
     });
   }
 }

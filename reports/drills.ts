@@ -38,12 +38,14 @@ export function drillLines(figures: DrillFigures): readonly string[] {
   const quota =
     quotaBytes === undefined
       ? 'and no quota'
-      : `${((100 * databaseBytes) / quotaBytes).toFixed(1)}% of the quota of ${bytesText(quotaBytes)}`;
+      : `${((100 * databaseBytes) / quotaBytes).toFixed(1)}% ` +
+        `of the quota of ${bytesText(quotaBytes)}`;
   const times = Object.entries(seconds).map(
     ([step, time]) => `${step} ${time.toFixed(time < 1 ? 2 : 1)} s`,
   );
   return [
-    `The backup has ${countText(keys)} ${plural(keys, 'key')} at revision ${countText(revision)}. ` +
+    `The backup has ${countText(keys)} ${plural(keys, 'key')} ` +
+      `at revision ${countText(revision)}. ` +
       `Its database has ${bytesText(databaseBytes)}, ${quota}.`,
     `Times on this machine, which may differ from your cluster's: ${times.join(', ')}.`,
     ...(memoryBytes === undefined

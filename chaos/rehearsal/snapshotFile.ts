@@ -29,7 +29,10 @@ export async function checkSnapshot(path: string): Promise<number> {
     throw invalid('a copy of a database, not a snapshot: take one with "etcdctl snapshot save"');
   }
   if (size <= BLOCK_BYTES || size % BLOCK_BYTES !== CHECKSUM_BYTES) {
-    throw invalid(`not a complete snapshot (${size} bytes): it is truncated or another file type`);
+    throw invalid(
+      `not a complete snapshot (${size} bytes): it is truncated or another file type; ` +
+        'take one with "etcdctl snapshot save"',
+    );
   }
   const hash = createHash('sha256');
   let tail: Buffer = Buffer.alloc(0);

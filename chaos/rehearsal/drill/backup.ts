@@ -107,8 +107,8 @@ async function unpack(source: string, copy: string, signal: AbortSignal): Promis
     if (neededBytes <= bavail * bsize) return;
     throw new MachineLimit(
       `too little disk space: the drill needs ${DATABASE_COPIES} times the unpacked backup and ` +
-        `${bytesText(WAL_BYTES)}, so at least ${bytesText(neededBytes)}, but ${dirname(directory)} ` +
-        `has ${bytesText(bavail * bsize)} free; set TMPDIR to a larger disk`,
+        `${bytesText(WAL_BYTES)}, so at least ${bytesText(neededBytes)}, but ` +
+        `${dirname(directory)} has ${bytesText(bavail * bsize)} free; set TMPDIR to a larger disk`,
     );
   };
   assertFits(statSync(source).size);
@@ -122,7 +122,7 @@ async function unpack(source: string, copy: string, signal: AbortSignal): Promis
   const store = (chunks: AsyncIterable<Buffer>): Promise<void> =>
     pipeline(limited(chunks), createWriteStream(copy, { mode: 0o600 }), { signal });
   const [program, ...flags] = (await commandFor(source)) ?? [];
-  if (program === undefined) return store(createReadStream(source));
+  if (program === undefined) return store(createReadStream(source, { highWaterMark: MIB }));
   if (findOnPath(program) === undefined)
     throw new MachineLimit(`${source} can be unpacked only by ${program}, which is not on PATH`);
   await using input = await open(source);

@@ -77,9 +77,10 @@ export function checkQuota(
   hasAlarm: boolean,
 ): CheckResult {
   const remedy = 'compact and defragment, or raise --quota-backend-bytes';
-  const observed = hasAlarm
-    ? `the backup has a NOSPACE alarm, so a restored cluster rejects writes: ${remedy}, and disarm it`
-    : `the database has ${bytesText(databaseBytes)}, and the quota is ${bytesText(quotaBytes)}: ${remedy}`;
+  const state = hasAlarm
+    ? 'the backup has a NOSPACE alarm, so a restored cluster rejects writes until it is disarmed'
+    : `the database has ${bytesText(databaseBytes)}, and the quota is ${bytesText(quotaBytes)}`;
+  const observed = `${state}: ${remedy}`;
   return decided(quotaCheck, {}, (hasAlarm || databaseBytes >= quotaBytes) && { observed });
 }
 
@@ -98,12 +99,13 @@ export function checkLimits(
       `${subject} meets its time limit`,
       `${subject} exceeded its time limit`,
     );
-    const observed = `it took ${formatSeconds(actual)} on this machine, and the limit is ${limit} s`;
+    const observed = `it took ${formatSeconds(actual)} on this machine; the limit is ${limit} s`;
     return decided(check, { seconds: actual }, actual > limit && { observed });
   });
   if (memoryLimit === undefined) return ofTimes;
   if (memoryBytes === undefined)
     return [...ofTimes, inconclusive(memoryCheck, {}, 'memory can be measured only on Linux')];
-  const observed = `a member used ${bytesText(memoryBytes)}, and the limit is ${bytesText(memoryLimit)}`;
+  const observed =
+    `a member used ${bytesText(memoryBytes)}, ` + `and the limit is ${bytesText(memoryLimit)}`;
   return [...ofTimes, decided(memoryCheck, {}, memoryBytes > memoryLimit && { observed })];
 }

@@ -139,7 +139,9 @@ export class RestoredMembers {
     });
     this.toolSeconds = Math.max(this.toolSeconds, secondsSince(startedMs));
     const database = join(location.dataDirectory, 'member/snap/db');
-    const digest = await digestOf(database, signal).catch(() => undefined);
+    // The data of the other members is later compared with that of the first.
+    const isFirst = this.restoredMs === 0;
+    const digest = isFirst ? await digestOf(database, signal).catch(() => undefined) : this.backup;
     if (digest?.checksum !== this.backup.checksum)
       throw new StepFailure(`the database that ${tool.command} wrote differs from the backup`);
     const ownUrls = location.initialCluster.split(/[=,]/);

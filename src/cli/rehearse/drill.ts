@@ -27,7 +27,9 @@ export const drillFlags = {
     parse: parseEtcdFlags,
   },
   '--time-limit <limits>': {
-    help: `fail a slower step: 2m, or restore=5m,failover=3s; the steps are ${timedSteps.join(', ')}`,
+    help:
+      `fail a slower step: 2m, or restore=5m,failover=3s; ` +
+      `the steps are ${timedSteps.join(', ')}`,
     parse: parseTimeLimits,
   },
   '--memory-limit <size>': {
