@@ -27,10 +27,9 @@ import { scratchDirectory } from '../scratchDirectory';
 
 const helpSections = [
   paragraph(
-    'Without --to, this is a recovery drill. A snapshot (from "etcdctl snapshot save") is ' +
-      'restored into three members. Under a small load, the drill kills the leader, lags a ' +
-      'follower, replaces a member, defragments, and restarts all. It measures each step, and ' +
-      'then compares all data. No output contains a key or a value of the snapshot.',
+    'A snapshot (from "etcdctl snapshot save") is restored into three members. Without --to, a ' +
+      'recovery drill times a failover, a catch-up, a replacement, a defragmentation and a ' +
+      'restart, and then compares all data.',
   ),
   paragraph(
     'With --to, the restored members are upgraded ' +
@@ -81,8 +80,8 @@ type RehearseOptions = OptionsOf<typeof flags>;
 
 export function rehearseCommand(): Command {
   const groups = {
-    'Common options':
-      '--from --to --etcdutl --etcd-flags --time-limit --memory-limit --html --name --json',
+    'Common options': '--from --to --etcd-flags --time-limit --memory-limit --html',
+    Restoring: '--etcdutl',
   };
   return recordOptions(newCommand('rehearse', flags, helpSections, groups))
     .argument('<data...>', "a snapshot file, or the members' data directories")
