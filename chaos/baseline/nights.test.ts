@@ -69,13 +69,15 @@ it('the message leads with the regression, its fault, the change and the work', 
   const [night] = threeNights(FLAGS, [lost, 'both'], [missed, 'regression']);
   expect(night!.message.split('\n').slice(1)).toEqual([
     `• regression: ${missed.title}; needs: pause`,
-    `• old, first seen tonight: ${lost.title}`,
-    'Changed since the accepted build: flags: none → --a',
+    `• ${lost.title}; seen in explore; the previous build has it too`,
+    'Changed since the previous build: added --a',
     'Ran 70 generated cases.',
+    'To do: keep this change out of production, correct it, and run the job again',
+    'To do: read the findings in the report',
   ]);
 });
 
-it('the message names a mild old defect only once', () => {
+it('the message names an old defect only once', () => {
   const nights = threeNights(FLAGS, [missed, 'both']);
   expect(nights.map(({ message }) => message.includes(missed.title))).toEqual([true, false, false]);
 });

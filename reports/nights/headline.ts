@@ -4,11 +4,13 @@ import { placeOf, splitCheckName } from '../checkNames';
 import { stateOf } from '../runReport';
 import { quotaForecasts } from './backupTrend';
 import { isSameJob } from './builds';
+import { repeatedDoubtLines } from './pending';
 import { failsNight, nightlyFindings } from './findings';
 import {
   countOf,
   isConclusive,
   nightStateOf,
+  resultsWithTarget,
   wasConclusive,
   type Nights,
   type TargetNights,
@@ -32,7 +34,7 @@ const REASONS_MAX = 3;
 
 /** Says why checks of the last night were inconclusive, with the most frequent reason first. */
 function reasonLines({ nights }: Nights): readonly string[] {
-  const results = (nights.at(-1)?.runs ?? []).flatMap(({ properties }) => properties);
+  const results = (nights.at(-1)?.runs ?? []).flatMap(resultsWithTarget);
   const open = results.filter((result) => stateOf(result) === 'unknown');
   const byReason = groupBy(open, ({ title, reason = title }) =>
     shortened(reason.split('\n', REASON_LINES_MAX).join(' '), REASON_LENGTH_MAX),
@@ -119,9 +121,10 @@ export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline
       : [`${counted(ongoing.length, 'earlier finding')} on ${targetsOf(ongoing)}`];
   const otherLines = (inconclusiveCount: number): readonly string[] => [
     ...(fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : []),
-    ...countLine(inconclusiveCount, 'inconclusive check'),
     ...reasonLines(nightly),
+    ...countLine(inconclusiveCount, 'inconclusive check'),
     ...countLine(total('known'), 'known failure'),
+    ...repeatedDoubtLines(nightly),
     ...quotaForecasts(nightly.nights),
   ];
   const headline = (sentence: string, ...details: readonly string[]): NightHeadline => ({

@@ -63,12 +63,12 @@ function buildLines({ baseline, target }: StoredRun): readonly string[] {
 function nextSteps(all: Nights, acceptCommand: string | undefined): readonly string[] {
   const failing = nightlyFindings(all, 'new').filter(failsNight);
   const ofBuild = failing.filter((finding) => !isOfDrill(finding));
+  const accept = acceptCommand ? `; to accept them, run ${acceptCommand}` : '';
   const steps = [
     failing.some(isOfDrill) && 'correct what the drill has found, and run it on a new backup',
     ofBuild.some(isRegression) &&
       'keep this change out of production, correct it, and run the job again',
-    ofBuild.length > 0 &&
-      `read the findings in the report${acceptCommand ? `; to accept them, run ${acceptCommand}` : ''}`,
+    ofBuild.length > 0 && `read the findings in the report${accept}`,
     nightVerdict(all, true) === 'unknown' &&
       'correct the reason above, or give the job more minutes if it ran out of time',
   ];

@@ -81,7 +81,7 @@ export function groupByNight(
 }
 
 /** Returns a run's results, omitting the placeholders that stand for runs without a result. */
-function resultsWithTarget(run: StoredRun): readonly PropertyResult[] {
+export function resultsWithTarget(run: StoredRun): readonly PropertyResult[] {
   const targets = new Set(run.properties.flatMap(({ target }) => target ?? []));
   if (targets.size === 0 || targets.has(run.label)) return run.properties;
   return run.properties.filter(({ target }) => target !== undefined);

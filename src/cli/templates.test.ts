@@ -11,6 +11,7 @@ const all: readonly FakeDefect[] = [
   ...fixedDefects,
   { name: 'wrong deletes', planted: { trigger: ['delete'], symptoms: ['wrong'] } },
   { name: 'panic', planted: { trigger: ['delete'], symptoms: ['panic'] } },
+  { name: 'race', planted: { trigger: ['partition'], symptoms: ['missed'] } },
   { name: 'nothing' },
 ];
 const named = (name: string): FakeDefect => all.find((one) => one.name === name)!;
@@ -56,6 +57,10 @@ const green: Readonly<Record<string, Story>> = {
   'it repeats a stored plan': storyOf('nothing', 'wrong deletes', { accepted: 'a run' }),
   'its panic is accepted': storyOf('nothing', 'panic', { accepted: 'a run' }),
   'its signature is accepted': storyOf('nothing', 'missed events', { accepted: 'a run' }),
+  'an earlier night had the symptom of a pending failure': storyOf('nothing', 'race', {
+    template: 'unchanged nights',
+    oldRates: [0.5],
+  }),
   'the timeout of a plan did not recur': storyOf('nothing', 'nothing', { stall }),
   'the timeout of a situation did not recur': storyOf('nothing', 'nothing', { stall }),
 };
@@ -77,6 +82,21 @@ it.each([
 ] as const)('new %s fail the run, beside the old %s and with %j', async (changed, old, more) => {
   expect((await tell(storyOf(changed, old, { ...more, change: 'new' }), 1)).code).toBe(1);
 });
+
+it('a first night fails for a finding that is neither a loss nor a crash', async () => {
+  expect((await tell(storyOf('nothing', 'missed events', { template: 'night' }), 1)).code).toBe(1);
+});
+
+it.each([
+  [true, 1],
+  [false, 0],
+])(
+  'a deviation that one night missed is a regression if the previous build is kept: %s',
+  async (hasPrevious, code) => {
+    const more = { template: 'unchanged nights', change: 'new', hasPrevious } as const;
+    expect((await tell(storyOf('wrong deletes', 'nothing', more), 1)).code).toBe(code);
+  },
+);
 
 it('the headline of a run with an accepted regression does not deny it', async () => {
   const { output } = await tell(green['it is accepted, and listed as new']!, 1);

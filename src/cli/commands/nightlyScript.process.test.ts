@@ -16,10 +16,11 @@ const TEMPLATES = join(packageDirectory(), 'docs/nightly');
 const SCRIPT = join(TEMPLATES, 'nightly.sh');
 const ETCD = `etcd-${/^version=(.*)$/m.exec(readFileSync(SCRIPT, 'utf8'))![1]}-linux-amd64`;
 const NPX = `#!/bin/sh
-[ "$4" = chaos ] || { echo '# No new findings'; exit $STATUS; }
+echo "$4 $5 $6" >>calls
+[ "$4" != report ] || { echo '# No new findings'; exit $STATUS; }
 echo 'error: "progress"'
 for out; do :; done
-[ -n "$STORES_NOTHING" ] || { mkdir -p "$out" && ln -s run "$out/latest"; }
+[ -n "$STORES_NOTHING" ] || { mkdir -p "$out" && ln -sfn "run-$$" "$out/latest"; }
 `;
 
 async function runNight(options: { sum?: string; env?: object; acceptedFlags?: string }) {
@@ -51,23 +52,48 @@ async function runNight(options: { sum?: string; env?: object; acceptedFlags?: s
   const [code] = (await once(child, 'close')) as [number];
   const isInstalled = existsSync(join(cwd, ETCD, 'etcd'));
   const flags = readFileSync(join(accepted, 'flags'), 'utf8');
+  const calls = readFileSync(join(cwd, 'calls'), 'utf8');
+  const hasPrevious = existsSync(join(accepted, 'previous/etcd'));
   server.close();
   rmSync(cwd, { recursive: true });
   const chat = messages.map((body) => (JSON.parse(body) as { text: string }).text).join('\n');
-  return { code, stdout, isInstalled, chat, flags };
+  return { code, stdout, isInstalled, chat, flags, calls, hasPrevious };
 }
 
 if (spawnSync('sh', ['-c', 'command -v curl && command -v sha256sum']).status === 0) {
   it('the nightly script installs a verified etcd, and prints only the report', async () => {
-    const expected = { code: 0, stdout: '# No new findings\n', isInstalled: true };
+    const expected = {
+      code: 0,
+      stdout: '# No new findings\n',
+      isInstalled: true,
+      hasPrevious: false,
+    };
     expect(await runNight({})).toMatchObject(expected);
   }, 60_000);
 
   it.each([0, 1, 2])(
     'the nightly script accepts a build only if it passes: %i',
     async (STATUS) => {
-      const { code, flags } = await runNight({ acceptedFlags: '--old', env: { STATUS } });
-      expect([code, flags !== '--old']).toEqual([STATUS, STATUS === 0]);
+      const { code, flags, hasPrevious } = await runNight({
+        acceptedFlags: '--old',
+        env: { STATUS },
+      });
+      expect([code, flags !== '--old', hasPrevious]).toEqual([STATUS, STATUS === 0, STATUS === 0]);
+    },
+    60_000,
+  );
+
+  it.each([
+    ['', ''],
+    ['a.db', 'rehearse a.db --from\n'],
+    ['bin', 'rehearse bin/npx --from\n'],
+  ])(
+    'the nightly script with the backup "%s" runs its tests',
+    async (BACKUP, drill) => {
+      const { calls } = await runNight({ env: { BACKUP } });
+      expect(calls).toBe(
+        `${drill}chaos lag memory\nchaos explore crashes\nreport nights --known\n`,
+      );
     },
     60_000,
   );
@@ -92,9 +118,9 @@ it('the commands of the templates have only flags that exist', () => {
     ...texts
       .join('\n')
       .replaceAll('\\\n', '')
-      .matchAll(/ crucible (chaos|verify) (.*)/g),
+      .matchAll(/ crucible (chaos|verify|rehearse) (.*)/g),
   ];
-  expect(lines).toHaveLength(2);
+  expect(lines).toHaveLength(3);
   for (const [, name, words] of lines) {
     const { options } = commands.find((entry) => entry.name === name)!.load();
     expect(options.map(({ long }) => long)).toEqual(

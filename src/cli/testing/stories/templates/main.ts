@@ -1,7 +1,7 @@
 /**
  * Runs the CI templates on pairs of fake builds, and prints their exit codes by the truth:
  *
- * node -r esbuild-register src/cli/testing/stories/templates/main.ts [COUNT] [FIRST_SEED] [TEMPLATE]
+ *   node -r esbuild-register src/cli/testing/stories/templates/main.ts [COUNT] [SEED] [TEMPLATE]
  *
  * With a count of 1, it prints the story and the output of its run. A template, such as
  * `unchanged nights`, leaves out the stories of the others.
