@@ -76,10 +76,13 @@ export async function contentsOf(
       signal.throwIfAborted();
       // Real data is large and mostly binary, so hash the raw bytes without decoding them.
       const page = toWire.range(key, { end, limit, serializable: true });
-      const { kvs, more: isMore } = valueOf(
-        await client.call(KVService.range, page, options),
-        'its keys',
-      );
+      const outcome = await client.call(KVService.range, page, options);
+      // After many small values, a page of large ones can exceed the size of a gRPC message.
+      if (outcome.type !== 'ok' && outcome.code === 'resourceExhausted' && limit > 1) {
+        limit = Math.ceil(limit / 8);
+        continue;
+      }
+      const { kvs, more: isMore } = valueOf(outcome, 'its keys');
       let bytes = 1;
       for (const kv of kvs) {
         bytes += kv.key.length + kv.value.length;

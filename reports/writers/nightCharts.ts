@@ -77,7 +77,8 @@ export function sparkline(values: readonly (number | undefined)[]): Markup {
 export function nightCharts(all: Nights): Content {
   return [
     chartSection(all, 'Backups', backupSizes, isDrill),
-    chartSection(all, 'Recovery times on this machine', recoveryTimes, isDrill),
+    chartSection(all, 'Recovery times on this machine', recoveryTimes.slice(0, 3), isDrill),
+    chartSection(all, 'Maintenance times on this machine', recoveryTimes.slice(3), isDrill),
     chartSection(all, 'Test volume', volume, (run) => !isDrill(run)),
   ];
 }
