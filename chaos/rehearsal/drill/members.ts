@@ -175,11 +175,12 @@ export class RestoredMembers {
     if (error.cause instanceof MachineBusy) throw error.cause;
     const { etcd, signal } = this.settings;
     const empty = etcdProcess({ ...this.optionsIn('empty'), memberCount: 1 });
-    await using _ = await empty.start(signal).catch((cause: TargetError) => {
+    const started = await empty.start(signal).catch((cause: TargetError) => {
       const log = cause.logs?.[0]?.text ?? cause.message;
       const reason = /^(?:flag provided|invalid \w* ?value).*/m.exec(log)?.[0] ?? whyExited(log);
       throw new TargetError('notCapable', `etcd does not start even without data: ${reason}`);
     });
+    await started[Symbol.asyncDispose]();
     const down = error.logs.find(({ state }) => state === 'down');
     throw new StepFailure(
       down === undefined
