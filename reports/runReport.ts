@@ -9,6 +9,7 @@ import type { History } from '../src/history';
 import type { Finding, RequiredEvidence } from '../models/check';
 import type { ApiRows } from './apiRows';
 import type { Reach, RecordSummary, Replay, ResponseChange, Trial } from './changes';
+import type { DrillFigures } from './drills';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../src/basics/lists';
 import type { Shard } from '../src/basics/shard';
@@ -116,6 +117,12 @@ export interface Counterexample {
   readonly replay?: string;
 }
 
+export interface PendingFailure extends Pick<Finding, 'category'> {
+  readonly symptom: string;
+  /** For a panic: its place in the store's code. */
+  readonly line?: string | undefined;
+}
+
 export interface PropertyResult {
   /** The stable, machine-readable id: `linearizable`. */
   readonly id: string;
@@ -131,6 +138,8 @@ export interface PropertyResult {
   readonly summary?: string;
   /** The tests that this result stands for because they never ran, such as `93 situations`. */
   readonly notRun?: readonly { readonly what: string; readonly reason: string }[];
+  /** Set if only these undecided failures keep a search from passing. */
+  readonly pending?: readonly PendingFailure[];
   /** The evidence that a pass required. */
   readonly required?: RequiredEvidence;
   /** The defect that this failure shows. Missing in results that older versions stored. */
@@ -278,6 +287,8 @@ export interface RunReport {
   /** Set by `--baseline`. */
   readonly baseline?: BaselineComparison;
   readonly reach?: Reach;
+  /** Set by a recovery drill whose backup was restored. */
+  readonly drill?: DrillFigures;
   /** Set if the run was one shard of a job. */
   readonly shard?: Shard;
   /** In a merged report: the runs that produced no verdict. */

@@ -1,12 +1,16 @@
 /** What the nightly report says first: its headline, missing results, and changed versions. */
-import { counted, listed } from '../../src/basics/words';
-import { splitCheckName } from '../checkNames';
-import { missingReasonsIn } from './missing';
+import { counted, listed, shortened } from '../../src/basics/words';
+import { placeOf, splitCheckName } from '../checkNames';
+import { stateOf } from '../runReport';
+import { quotaForecasts } from './backupTrend';
+import { isSameJob } from './builds';
+import { repeatedDoubtLines } from './pending';
 import { failsNight, nightlyFindings } from './findings';
 import {
   countOf,
   isConclusive,
   nightStateOf,
+  resultsWithTarget,
   wasConclusive,
   type Nights,
   type TargetNights,
@@ -23,12 +27,36 @@ export interface NightHeadline {
   readonly details: readonly string[];
 }
 
+/** The start of a reason names the cause; the logs of all members may follow it. */
+const REASON_LINES_MAX = 3;
+const REASON_LENGTH_MAX = 400;
+const REASONS_MAX = 3;
+
+/** Says why checks of the last night were inconclusive, with the most frequent reason first. */
+function reasonLines({ nights }: Nights): readonly string[] {
+  const results = (nights.at(-1)?.runs ?? []).flatMap(resultsWithTarget);
+  const open = results.filter((result) => stateOf(result) === 'unknown');
+  const byReason = groupBy(open, ({ title, reason = title }) =>
+    shortened(reason.split('\n', REASON_LINES_MAX).join(' '), REASON_LENGTH_MAX),
+  );
+  const lines = [...byReason]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([reason, same]) => {
+      const tests = [...new Set(same.flatMap((result) => placeOf(result) ?? []))];
+      return `Reason: ${reason}${tests.length > 0 ? ` (in ${listed(tests, 4)})` : ''}`;
+    });
+  const { length } = lines.splice(REASONS_MAX);
+  return length === 0 ? lines : [...lines, `The report has ${counted(length, 'more reason')}`];
+}
+
 /** Returns a sentence for each result that is missing from the latest nightly run. */
 function missingResultLines({ nights, targets }: Nights): readonly string[] {
   const last = nights.length - 1;
-  const missing = nights.at(-1)?.missing ?? [];
+  const { missing = [], runs: lastRuns = [] } = nights.at(-1) ?? {};
   const absentTargets = targets
     .filter((target) => nightStateOf(target, last) === undefined && wasConclusive(target, last - 1))
+    // After an upgrade, the same job has another target.
+    .filter(({ tracks }) => !tracks.some(({ run }) => lastRuns.some((one) => isSameJob(one, run))))
     .map(({ target }) => `${target} produced no result, unlike in the previous nightly run`);
   const inconclusive = targets
     .filter(({ target }) => !missing.some((run) => run.target === target))
@@ -93,9 +121,11 @@ export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline
       : [`${counted(ongoing.length, 'earlier finding')} on ${targetsOf(ongoing)}`];
   const otherLines = (inconclusiveCount: number): readonly string[] => [
     ...(fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : []),
-    ...missingReasonsIn(nightly.nights.at(-1)?.runs ?? []).map((reason) => `Reason: ${reason}`),
+    ...reasonLines(nightly),
     ...countLine(inconclusiveCount, 'inconclusive check'),
     ...countLine(total('known'), 'known failure'),
+    ...repeatedDoubtLines(nightly),
+    ...quotaForecasts(nightly.nights),
   ];
   const headline = (sentence: string, ...details: readonly string[]): NightHeadline => ({
     tone: nightVerdict(nightly, isOnlyNew),
