@@ -117,12 +117,6 @@ export interface Counterexample {
   readonly replay?: string;
 }
 
-export interface PendingFailure extends Pick<Finding, 'category'> {
-  readonly symptom: string;
-  /** For a panic: its place in the store's code. */
-  readonly line?: string | undefined;
-}
-
 export interface PropertyResult {
   /** The stable, machine-readable id: `linearizable`. */
   readonly id: string;
@@ -138,8 +132,6 @@ export interface PropertyResult {
   readonly summary?: string;
   /** The tests that this result stands for because they never ran, such as `93 situations`. */
   readonly notRun?: readonly { readonly what: string; readonly reason: string }[];
-  /** Set if only these undecided failures keep a search from passing. */
-  readonly pending?: readonly PendingFailure[];
   /** The evidence that a pass required. */
   readonly required?: RequiredEvidence;
   /** The defect that this failure shows. Missing in results that older versions stored. */

@@ -56,7 +56,7 @@ function jobOf(run: StoredRun): string | undefined {
   ]);
 }
 
-export function hasSameBuild(a: StoredRun, b: StoredRun): boolean {
+function hasSameBuild(a: StoredRun, b: StoredRun): boolean {
   const buildOf = ({ baseline, invocation }: StoredRun): string =>
     JSON.stringify([baseline?.sinceAccepted, optionValue(invocation!, '--etcd-flags')]);
   return buildOf(a) === buildOf(b);

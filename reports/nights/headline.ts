@@ -4,7 +4,6 @@ import { placeOf, splitCheckName } from '../checkNames';
 import { stateOf } from '../runReport';
 import { quotaForecasts } from './backupTrend';
 import { isSameJob } from './builds';
-import { repeatedDoubtLines } from './pending';
 import { failsNight, nightlyFindings } from './findings';
 import {
   countOf,
@@ -124,7 +123,6 @@ export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline
     ...reasonLines(nightly),
     ...countLine(inconclusiveCount, 'inconclusive check'),
     ...countLine(total('known'), 'known failure'),
-    ...repeatedDoubtLines(nightly),
     ...quotaForecasts(nightly.nights),
   ];
   const headline = (sentence: string, ...details: readonly string[]): NightHeadline => ({

@@ -66,10 +66,7 @@ function lastNightOf(...runs: readonly RunReport[]) {
   return { verdict: newVerdict, message, page };
 }
 
-const pending = (symptom: string): PropertyResult => ({
-  ...inconclusive(check, {}, 'no time'),
-  pending: [{ symptom, category: 'data' }],
-});
+const pending = inconclusive(check, {}, 'no time');
 const damaged = { result: loss };
 
 it.each<[string, string, RunReport[]]>([
@@ -80,13 +77,7 @@ it.each<[string, string, RunReport[]]>([
     'fail',
     [testOf(1, '--a', regression), testOf(1.25, '--b'), testOf(2, '--a')],
   ],
-  ['a reported symptom pending', 'ok', [testOf(1, '--a', loss), testOf(2, '--a', pending('lost'))]],
-  ['another symptom pending', 'unknown', [testOf(1, '--a', loss), testOf(2, '--a', pending('b'))]],
-  [
-    'a symptom of another build pending',
-    'unknown',
-    [testOf(1, '--a', loss), testOf(2, '--b', pending('lost'))],
-  ],
+  ['a failure still pending', 'unknown', [testOf(1, '--a', pending), testOf(2, '--a', pending)]],
   ['a second damaged backup', 'fail', [drillOf(1, damaged), drillOf(2, damaged)]],
   ['a repaired backup', 'ok', [drillOf(1, damaged), drillOf(1.25)]],
   ['a damaged backup and a good build', 'fail', [drillOf(1, damaged), testOf(1.25, '--a')]],

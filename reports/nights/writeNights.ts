@@ -10,7 +10,6 @@ import { withTrendChecks } from './backupTrend';
 import { messageOf } from './message';
 import { nightsOf } from './nights';
 import { nightHeadline, nightVerdict } from './headline';
-import { withoutRepeatedDoubts } from './pending';
 import { storedRuns, type StoredRun } from './storedRuns';
 
 export interface NightsDocuments {
@@ -42,7 +41,7 @@ export function writeNights(
   { out = folder, mark = (run) => run, isOnlyNew = false, acceptCommand }: NightsOptions = {},
 ): NightsDocuments | undefined {
   const stored = storedRuns(folder);
-  const runs = withoutRepeatedDoubts(withTrendChecks(stored.runs)).map(mark);
+  const runs = withTrendChecks(stored.runs).map(mark);
   if (runs.length === 0) return undefined;
   const all = nightsOf(runs, stored.unreadable);
   const directory = resolve(out);

@@ -57,10 +57,6 @@ const green: Readonly<Record<string, Story>> = {
   'it repeats a stored plan': storyOf('nothing', 'wrong deletes', { accepted: 'a run' }),
   'its panic is accepted': storyOf('nothing', 'panic', { accepted: 'a run' }),
   'its signature is accepted': storyOf('nothing', 'missed events', { accepted: 'a run' }),
-  'an earlier night had the symptom of a pending failure': storyOf('nothing', 'race', {
-    template: 'unchanged nights',
-    oldRates: [0.5],
-  }),
   'the timeout of a plan did not recur': storyOf('nothing', 'nothing', { stall }),
   'the timeout of a situation did not recur': storyOf('nothing', 'nothing', { stall }),
 };

@@ -141,21 +141,7 @@ export async function explore(
   if (results[0]!.verdict !== 'fail') return results;
   // A single plan may fail at its first request, before any response agrees with the model.
   const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
-  return [
-    ...results,
-    withPending(workResult(check, search, scope, casesMin, stopReason), search, casesMin),
-  ];
-}
-
-/** Lists the pending failures for the nightly report, unless the search also ran too few cases. */
-function withPending(result: CheckResult, search: Search, casesMin: number): CheckResult {
-  const pending = search.triage.register.pending.map(({ failure: { symptom, kind, crash } }) => ({
-    symptom,
-    category: kind.category,
-    line: crash?.line,
-  }));
-  const hasWorked = search.totals.cases + search.unrepeated.size >= casesMin;
-  return pending.length > 0 && hasWorked ? { ...result, pending } : result;
+  return [...results, workResult(check, search, scope, casesMin, stopReason)];
 }
 
 function usualWorkOf({ isShort, seconds = 0, turn, earlier }: Partial<RunSettings>): ExploreWork {

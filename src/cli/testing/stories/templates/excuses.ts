@@ -37,7 +37,6 @@ const ofFailures: Readonly<Record<string, Excuse>> = {
 
 /** These leave no failure in the report. */
 const ofPasses: Readonly<Record<string, Excuse>> = {
-  'an earlier night had the symptom of a pending failure': ({ pending }) => pending,
   'the timeout of a plan did not recur': ({ evidence }) => evidence.counts?.['inconclusive cases'],
   'the timeout of a situation did not recur': ({ evidence }) => evidence.counts?.['inconclusive'],
 };
