@@ -173,7 +173,8 @@ class TwoBuilds implements Comparison {
       },
     );
     this.onProgress('looking for regressions with the same cause');
-    return withSameCauses(compared, opened.target, this.signal);
+    const rows = tested.find(({ validated }) => validated)?.validated?.outcomes;
+    return withSameCauses(compared, opened.target, this.signal, rows);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -16,6 +16,7 @@ import type { Counterexample } from '../plans/triage/defects';
 import { passesNeeded } from '../plans/triage/rates';
 import { observe, replayOnce, type Runner } from '../plans/triage/replay';
 import { runWithout } from '../plans/triage/sameness';
+import type { Outcomes } from '../validate/validate';
 import { allSettled, type OpenedBuild } from './openBuild';
 
 interface Regression {
@@ -27,11 +28,20 @@ interface Regression {
 }
 
 /** Returns the regressions that have a plan. Those that need least come first. */
-function regressionsIn({ properties, baseline }: RunReport): readonly Regression[] {
+function regressionsIn(
+  { properties, baseline }: RunReport,
+  { scope }: OpenedBuild,
+  rows: Outcomes,
+): readonly Regression[] {
   const all = properties.flatMap(({ finding, trial, known }): Regression | [] => {
     if (trial?.outcome !== 'regression' || trial.signature !== finding?.signature || known)
       return [];
     if (finding.plan !== undefined) return { finding, trial, ...parsePlan(finding.plan) };
+    const [, row] = [...rows].find(([{ title }]) => title === finding.row) ?? [];
+    const cluster = { members: Math.min(...scope.features.keys()) };
+    // A plan must name each lease itself.
+    const steps = row?.requests?.filter((one) => one.f !== 'leaseGrant' || one.value.lease);
+    if (steps) return { finding, trial, plan: { cluster, steps } };
     const change = baseline!.responses.find((one) => CHANGED + one.signature === trial.signature);
     return change?.planFile ? { finding, trial, plan: readPlan(change.planFile) } : [];
   });
@@ -84,11 +94,12 @@ export async function withSameCauses(
   report: RunReport,
   target: OpenedBuild,
   signal: AbortSignal,
+  rows: Outcomes = new Map(),
 ): Promise<RunReport> {
   const links = new Map<string | undefined, string>();
   const causes: Regression[] = [];
   const link = async (): Promise<void> => {
-    for (const regression of regressionsIn(report)) {
+    for (const regression of regressionsIn(report, target, rows)) {
       const { finding, shows } = regression;
       if (causes.some((one) => one.finding.signature === finding.signature)) continue;
       const cause = await causeAmong(causes, regression, target, signal);

@@ -2,7 +2,7 @@
 import { withSteps, type ApiResult } from '../../reports';
 import type { EtcdClient } from '../../src/client';
 import { bothTaps, collectingTap, type WireCall, type WireTap } from '../../src/client/wireTap';
-import { HistoryRecorder } from '../../src/history';
+import { HistoryRecorder, type EtcdRequest } from '../../src/history';
 import { MachineBusy, ResponsiveTime } from '../waits/clock';
 import { hasResponse, type Stage } from '../stage';
 import { RequestLog } from '../stage/requestLog';
@@ -34,6 +34,8 @@ export interface Attempt {
   /** All messages, if the attempts are traced. */
   readonly trace?: readonly string[];
   readonly plan?: ProbeContext['plan'];
+  /** The requests about keys and leases, if the row did not work. */
+  readonly requests?: readonly EtcdRequest[];
   /** The requests and their responses, if the row did not work. */
   readonly lines?: readonly string[];
   /** The calls as they were on the wire, and the prefix of their keys. */
@@ -127,7 +129,7 @@ export class Attempts {
     const isClean = attempt.result === 'works' && mismatches.length === 0;
     return {
       ...attempt,
-      ...(!isClean && { mismatches, lines: withSteps(steps()).lines }),
+      ...(!isClean && { mismatches, requests: audit.requests, lines: withSteps(steps()).lines }),
       ...(this.isTraced && { trace }),
       wire: { calls: probe.isConcurrent ? [] : ownCalls, prefix },
     };

@@ -40,6 +40,7 @@ const TEXT_LENGTH_MAX = 120;
 
 export class Audit {
   readonly watches: SeenWatch[] = [];
+  readonly requests: EtcdRequest[] = [];
   private readonly found: Mismatch[] = [];
   private readonly model = new NaiveModel();
   /** The store's revision for each one of the model. */
@@ -63,6 +64,7 @@ export class Audit {
   readonly observer: RequestObserver = (request) => {
     if (!this.isAudited(request)) return () => undefined;
     this.pendingCount += 1;
+    this.requests.push(request);
     return (_, outcome) => {
       this.overlapping.push({ request, outcome });
       if (--this.pendingCount > 0) return;

@@ -50,13 +50,13 @@ writePlan('invalid.json', op.txn({ success: Array.from({ length: 129 }, () => op
 describeWithEtcd('a comparison with a baseline', () => {
   it('fails on a defect that the baseline lacks, which leads every report', () => {
     const run = chaos(`--plan txn.json --target ${broken} --baseline ${good}`);
-    // The model and the record each object.
+    // The model and the record each object, and the reports list that as one regression.
     expect(run).toMatchObject({ status: 1, outcomes: ['regression', 'regression'] });
     expect(latest('summary.md')).toMatch(/^# ❌ Regression: /);
     expect(latest('junit.xml')).toMatch(
       /<\/properties>\s*<testcase[^>]*><failure message="Regression: /,
     );
-    expect(latest('index.html')).toMatch(/<title>[^<]*2 regressions/);
+    expect(latest('index.html')).toMatch(/<title>[^<]*1 regression/);
   }, 600_000);
 
   it.each([
