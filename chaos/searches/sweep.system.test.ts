@@ -82,11 +82,16 @@ describe('the crash sweep', () => {
     const options = { makeCluster: planted(writesLate), memberCount: 1, point };
     const properties = await results(crashes, { ...options, seconds: SEARCH_SECONDS });
     const invocation = { name: 'verify', operands: [], options: [{ flag: '--seeds', value: '9' }] };
+    const { attempt, counts, planFile } = properties[0]!.finding!;
+    expect(attempt?.point).toBe(point);
     expect(diagnose({ properties, invocation })).toMatchObject([
       {
         title: 'Acknowledged writes were lost',
         when: 'after a kill at a call to write member/wal/N.wal during writes',
-        again: `crucible chaos crashes --members 1 --point ${point}`,
+        // The defect is a race, so its plan is offered only if a replay has failed too.
+        again: counts?.['reproduced']
+          ? `crucible replay ${planFile}`
+          : `crucible chaos crashes --members 1 --point ${point}`,
       },
     ]);
   });
