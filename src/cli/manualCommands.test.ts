@@ -27,7 +27,8 @@ function withoutActions(command: Command): Command {
 async function parse(line: string): Promise<void> {
   const [name, ...words] = line
     .replace('"$WEBHOOK"', 'https://chat.example.com/hook')
-    .split(/ +/)
+    .match(/(?:"[^"]*"|\S)+/g)!
+    .map((word) => word.replaceAll('"', ''))
     .map((word) => (['known.yaml', 'change.diff'].includes(word) ? EMPTY_FILE : word));
   const command = commands.find((entry) => entry.name === name)!.load();
   await withoutActions(command).parseAsync(words, { from: 'user' });

@@ -124,7 +124,8 @@ describe('the random request test', () => {
   it.concurrent('does not pass if the store stops responding partway through', async () => {
     const [result] = await search(
       { writesMax: 30 },
-      { comparesOnly: true, amount: { count: 100 }, patienceMs: 2_000 },
+      // The hang recurs with the past of its cluster, and each smaller plan would wait for it.
+      { comparesOnly: true, amount: { count: 100 }, patienceMs: 2_000, shrinkMs: 0 },
     );
     expect(result!.evidence.operations).toBeGreaterThan(0);
     expect(result!.verdict).not.toBe('ok');
