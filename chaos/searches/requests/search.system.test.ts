@@ -125,7 +125,13 @@ describe('the random request test', () => {
     const [result] = await search(
       { writesMax: 30 },
       // The hang recurs with the past of its cluster, and each smaller plan would wait for it.
-      { comparesOnly: true, amount: { count: 100 }, patienceMs: 2_000, shrinkMs: 0 },
+      {
+        comparesOnly: true,
+        amount: { count: 100 },
+        patienceMs: 2_000,
+        shrinkMs: 0,
+        findingsMax: 1,
+      },
     );
     expect(result!.evidence.operations).toBeGreaterThan(0);
     expect(result!.verdict).not.toBe('ok');
