@@ -325,7 +325,8 @@ function verdictWithoutFinding(
   const { failure, unsupported, shortfall, doubt = shortfall, counts } = result;
   if (failure?.crash !== undefined) return undefined;
   if (unsupported !== undefined) throw new Unsupported(unsupported);
-  const isBeside = failure && (!section?.tests || isForOtherTests(saved, failure));
+  const isBeside =
+    failure && (!section?.tests || (saved.trigger !== 'fault' && isForOtherTests(saved, failure)));
   // The table and the random requests send such plain requests too, and name their defects better.
   if (hasTag(saved, 'basic') && isBeside && failure.kind.category === 'api')
     throw new Unsupported(`a difference from etcd's API ended it: ${observedIn(failure)}`);

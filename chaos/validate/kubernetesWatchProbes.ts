@@ -135,7 +135,7 @@ export const informerProbes: Probes = {
       const revision = await ctx.write('a=1');
       await ctx.send({ f: 'compact', value: { revision: await ctx.write('a=2 a=3') } });
       await watcher.create({ revision, prevKv: true });
-      // Of a watch that is rejected at once, etcd's client reads only the reason.
+      // If a watch is rejected at once, etcd's client reads only the reason.
       const isCompacted = (): boolean =>
         watcher.cancellations.some((one) =>
           one.created ? one.cancelReason === `etcdserver: ${COMPACTED}` : one.compactRevision > 0n,

@@ -237,7 +237,11 @@ export class Register {
 
   private failsRun(defect: Defect): boolean {
     if (!isRegression(defect)) return false;
-    const names = [this.findingOf(defect).signature, ...this.listedNamesOf(defect)];
+    const { signature, formerSignature = signature } = {
+      ...this.findingOf(defect),
+      ...defect.names,
+    };
+    const names = [signature, formerSignature, ...this.listedNamesOf(defect)];
     return !names.some((name) => this.options.earlier?.accepted?.includes(name));
   }
 
