@@ -18,7 +18,8 @@ import { applyPatch } from '../properties/mutants/mutant';
 import { diagnose } from '../reports';
 import type { StoredResult } from '../reports/writers/json';
 import { PropertyFailure, type Reached } from '../src/property';
-import { checkMeasuredNode, prepareNode, type MeasuredNode } from '../src/property/go/checkGoNode';
+import { checkMeasuredNode } from '../src/property/go/checkGoNode';
+import { prepareNode, type MeasuredNode } from '../src/property/go/drawnNodes';
 import { chosenFrom, printJson } from './measure';
 import { bugs, REACHED_MARK, switchSource } from './plantedBugs';
 

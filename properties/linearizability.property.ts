@@ -9,7 +9,8 @@
  */
 import fc from 'fast-check';
 import { linearizabilityMatchers, models, type LinearizabilityMatchers } from '../src';
-import { calmOptions, simulate, type SimFault, type SimOperation } from '../src/simulator';
+import { calmOptions, simulate, timelineOf } from '../src/simulator';
+import type { SimFault, SimOperation, SimPlan } from '../src/simulator';
 import { propertyRuns } from './setup/propertyRuns';
 
 expect.extend(linearizabilityMatchers);
@@ -48,23 +49,57 @@ const fault: fc.Arbitrary<SimFault> = fc.oneof(
   }),
 );
 
-const plan = fc.record({
-  members: fc.constantFrom(3, 5),
-  operations: fc.array(operation, { maxLength: 120, size: 'max' }),
+// The limits are small, so that a member which misses a few writes needs a snapshot.
+const settings = fc.record({
+  snapshotEntries: fc.integer({ min: 2, max: 30 }),
+  catchUpEntries: fc.integer({ min: 1, max: 10 }),
+  snapshotChunkBytes: fc.constantFrom(65_536, 256),
+  applyBatchEntries: fc.constantFrom(256, 1),
+  preVote: fc.boolean(),
+  leaseReads: fc.boolean(),
+});
+
+const drawnCase = fc.record({
   faults: fc.array(fault, { maxLength: 6 }),
+  operations: fc.array(operation, { maxLength: 120, size: 'max' }),
+  members: fc.constantFrom(3, 5),
+  settings,
+  network: fc.record({
+    ordered: fc.constantFrom(true, false),
+    delayUsMax: fc.constantFrom(1_000, 30_000),
+  }),
   // The seed decides message delays and election timeouts. Shrinking it would simplify nothing.
   seed: fc.noShrink(fc.nat().map(String)),
 });
+type DrawnCase = typeof drawnCase extends fc.Arbitrary<infer Drawn> ? Drawn : never;
+
+function planOf(drawn: DrawnCase): SimPlan {
+  const member = { ...calmOptions.member, ...drawn.settings };
+  const network = { ...calmOptions.network, ...drawn.network };
+  return { ...drawn, options: { ...calmOptions, safetyMs: RUN_MS, member, network } };
+}
+
+/** fast-check's own report would print the plan as one line of JSON, and the cause after it. */
+function reporter({ counterexample, errorInstance, seed }: fc.RunDetails<[DrawnCase]>): void {
+  if (counterexample === null) return;
+  const cause = errorInstance as Error;
+  const { faults: _faults, operations: _operations, ...cluster } = counterexample[0];
+  const lines = [cause.message, ...timelineOf(planOf(counterexample[0])), JSON.stringify(cluster)];
+  throw new Error([...lines, `To reproduce, set PROPERTY_SEED=${seed}`].join('\n'), { cause });
+}
 
 test('the reference store is linearizable under crashes, pauses and partitions', () => {
-  const options = { ...calmOptions, safetyMs: RUN_MS };
-  fc.assert(
-    fc.property(plan, (drawn) => {
-      const { history, violation } = simulate({ ...drawn, options });
-      expect(history).toBeLinearizable(models.etcd());
-      // The simulator also checks Raft's invariants, and that the healed cluster converges.
-      expect(violation).toBeUndefined();
-    }),
-    { numRuns: propertyRuns(200) },
-  );
+  let [installs, restarts] = [0, 0];
+  const property = fc.property(drawnCase, (drawn) => {
+    const { history, violation, marks } = simulate(planOf(drawn));
+    // The simulator checks Raft's invariants, so it often sees a bug before any client does.
+    if (violation) throw new Error(`${violation.details}\nExpected: ${violation.sentence}`);
+    expect(history).toBeLinearizable(models.etcd());
+    installs += marks['snapshot installed'];
+    restarts += marks['restart from a snapshot'];
+  });
+  fc.assert(property, { numRuns: Math.max(50, propertyRuns(200)), reporter });
+  // Members must have recovered from the leader's snapshots, and from their own.
+  expect(installs).toBeGreaterThan(0);
+  expect(restarts).toBeGreaterThan(0);
 });

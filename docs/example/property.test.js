@@ -12,7 +12,8 @@ test(
     linearizable({
       model: models.kv(),
       operations: { get: key, put: key },
-      nodes: { count: 3, start: (self) => new Replica(self) },
+      nodes: { count: fc.integer({ min: 3, max: 5 }), start: (self) => new Replica(self) },
+      links: fc.constantFrom('ordered', 'unordered'),
       numRuns: Number(process.env.RUNS ?? 500),
     }),
   1_800_000,

@@ -31,7 +31,7 @@ export interface PropertyUnderTest<State> {
   readonly model: Model<State>;
   readonly plans: PlanArbitrary;
   readonly runPlan: (plan: Plan, trace: RunTrace) => Promise<PlanResult>;
-  /** Like `runPlan`, but never reorders unlabelled messages. Absent if links are not ordered. */
+  /** Like `runPlan`, but ordered links also keep the order of unlabelled messages. */
   readonly runPlanInOrder?: ((plan: Plan, trace: RunTrace) => Promise<PlanResult>) | undefined;
   readonly evidence: RunEvidence;
   readonly operationNames: readonly string[];

@@ -41,7 +41,8 @@ export async function checkPlans<State>(property: PropertyUnderTest<State>): Pro
  */
 async function search<State>(cases: CaseRunner<State>): Promise<void> {
   const { run, evidence, operationNames, faultNames, isDeterministic, sweep } = cases.property;
-  const complete = (plan: WrittenPlan): Plan => completePlan(plan, operationNames, faultNames);
+  const complete = (plan: WrittenPlan): Plan =>
+    cases.property.plans.withCluster(completePlan(plan, operationNames, faultNames));
   if (run.path?.startsWith('{') === true)
     return tryExamples(cases, [complete(parsePlan(run.path))]);
   const examples = run.path === undefined ? (run.examples ?? []).map(complete) : [];

@@ -6,6 +6,7 @@ import type { Plan } from './plan';
 import type { TraceStep } from './runTrace';
 import { foldedTraceLines, fullTraceLines, shortTraceLines } from './traceLines';
 import { planToJson } from './writtenPlan';
+import { clusterText } from './drawnCluster';
 
 export interface FailureParts {
   /** One-sentence summary of the failure. */
@@ -70,9 +71,10 @@ function reproductionsOf({ seed, path, plan }: FailureParts): string {
 }
 
 function summaryOf(parts: FailureParts): string {
-  const { message, steps, hasFullTrace, cases, shrinks, notes } = parts;
+  const { message, steps, hasFullTrace, cases, shrinks, notes, plan } = parts;
   return [
     message,
+    ...(plan.cluster ? [`Cluster: ${clusterText(plan.cluster)}`] : []),
     '',
     ...(hasFullTrace ? fullTraceLines(steps) : shortTraceLines(steps)),
     '',

@@ -4,13 +4,14 @@ import type { RunView } from './invariants';
 import { leaderClient, type LeaderClient } from './leaderClient';
 import { Member } from './members';
 import type { Self, FaultTarget } from './memberViews';
-import { responseOfInProcessError, requestSenderOf } from './methods';
+import { isPromise, responseOfInProcessError, requestSenderOf } from './methods';
 import { TestMistake } from './testMistake';
 import type { Plan } from './plan';
 import type { StoreUnderTest, StartStore } from './runPlan';
 import { randomNumbers } from './randomNumbers';
 import type { ModelOperations } from './vocabulary';
 import type { StoreEnvironment } from './storeEnvironment';
+import { RaftNodes, type RaftSetup } from './raftNodes';
 
 /** Maximum cluster size, limited because each side of a partition is stored as a bit mask. */
 const MEMBERS_MAX = 30;
@@ -50,19 +51,29 @@ export interface Environment {
   ) => LeaderClient<T>;
 }
 
-export type Start<Store> = (environment: Environment) => Store | Promise<Store>;
+/** The part of a store's environment that only a test with the option `settings` has. */
+export type Configured<Settings> = unknown extends Settings
+  ? unknown
+  : { readonly settings: Settings };
+
+export type Start<Store, Settings = unknown> = (
+  environment: Environment & Configured<Settings>,
+) => Store | Promise<Store>;
 
 export function startInProcess<Store>(
-  start: Start<Store>,
+  start: Start<Store, object>,
   vocabulary: ModelOperations,
+  raft: RaftSetup | undefined,
 ): StartStore<Store> {
   return (world, plan, run) => {
     // The store may await promises that the simulation did not create.
     world.hasPromises = true;
     const members: FaultTarget[] = [];
-    const started = start(environmentOf(world, plan, members, run));
+    const started = start(environmentOf(world, plan, members, run, raft));
     let subject: StoreUnderTest<Store> | undefined;
     const adopt = (store: Store): void => {
+      if (raft !== undefined && members.length === 0)
+        throw new TestMistake('"raft" found no nodes: start them with members()');
       const sendRequest = requestSenderOf(store, vocabulary);
       subject = {
         store: () => store,
@@ -95,17 +106,15 @@ export function startInProcess<Store>(
   };
 }
 
-function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
-  return typeof (value as Partial<Promise<T>> | undefined)?.then === 'function';
-}
-
 function environmentOf(
   world: StoreEnvironment,
-  { seed }: Plan,
+  { seed, cluster }: Plan,
   all: FaultTarget[],
   run: RunView,
-): Environment {
+  raft: RaftSetup | undefined,
+): Environment & Configured<object> {
   return {
+    settings: { ...cluster?.settings },
     hop: (label) => {
       const message = { label: label ?? 'a message', isOrderedByLabel: label !== undefined };
       return world.promise((resolve) => world.send(message, () => resolve(undefined)));
@@ -116,7 +125,10 @@ function environmentOf(
     random: randomNumbers(seed),
     note: (text) => run.note(text),
     mark: run.mark,
-    members: (count, boot) => startMembers(count, boot, world, seed, all as never),
+    members: (count, boot) => {
+      world.raft ??= raft && new RaftNodes(raft, count, all, world, run);
+      return startMembers(count, boot, world, seed, all as never);
+    },
     leaderOf: (members, isLeader) => leaderClient(world, members, isLeader),
   };
 }

@@ -20,17 +20,20 @@ import { startInProcess } from './inProcess';
 import { RealTimeStore } from './inRealTime';
 import type { ClientOptions, NodeOptions, PropertyOptions, StoreOptions } from './options';
 import { checkOptionNames } from './optionNames';
-import type { PlanSizes } from './plan';
+import type { Plan, PlannedCluster, PlanSizes } from './plan';
 import { PlanArbitrary, type PlanParts } from './planArbitrary';
 import { progressOf } from './progress';
 import type { OnLongRun } from './runLoop';
 import { runPlan, type PlanRunOptions, type StartStore } from './runPlan';
 import { raftMarks, type RaftInvariants } from './raftInvariants';
 import { RealInvariants } from './realInvariants';
-import { startNodes, type SansIoNode } from './sansIo';
+import { startNodes, type AsyncNode } from './sansIo';
 import { withStoreGlobals } from './storeGlobals';
 import { TestMistake } from './testMistake';
 import { defaultOperations, ModelOperations } from './vocabulary';
+import { fixedOf, isArbitrary } from './arbitrary';
+import { clustersOf, requireValidCluster } from './drawnCluster';
+import type { RaftOptions } from './raftNodes';
 
 /** How one kind of store is started, and its default settings. */
 interface StoreKind<Store> {
@@ -43,6 +46,10 @@ interface StoreKind<Store> {
   /** Number of nodes that a plan can send a client to; 0 if the store routes its own requests. */
   readonly nodes: number;
   readonly mustProgress: boolean;
+  readonly clusters: PlanParts['clusters'];
+  /** Returns how the runs on a drawn cluster differ from the others. */
+  readonly adaptTo?: (cluster: PlannedCluster) => Promise<Partial<PlanRunOptions<Store>>>;
+  readonly detectsPromises?: boolean;
   readonly search?: Pick<
     PropertyUnderTest<unknown>,
     'mayRun' | 'isMeasured' | 'sweep' | 'ignoresHistories'
@@ -77,6 +84,9 @@ export const nodeDefaults = {
 /** Clients that wait for a leader which is cut off must not keep others from the new one. */
 const RAFT_BURST_CLIENTS_MAX = 8;
 
+/** If each plan draws its own size, this one decides which kinds of plan there are. */
+export const USUAL_COUNT = 3;
+
 const realTimeDefaults = {
   sizes: { clients: 5, operations: 60, faults: 2, heldMs: 1000, gapMs: 20, jitterMs: 0 },
   timeoutMs: 2000,
@@ -90,36 +100,57 @@ const realTimeDefaults = {
  * @throws PropertyFailure with the trace of the smallest failure found; NoEvidence if no run failed
  * but the runs checked too little.
  */
-export function linearizable<State, Message, Saved, Node extends SansIoNode<Message, Saved>>(
-  options: NodeOptions<State, Message, Saved, Node>,
-): Promise<void>;
+export function linearizable<
+  State,
+  Message,
+  Saved,
+  Node extends AsyncNode<Message, Saved>,
+  Settings = unknown,
+>(options: NodeOptions<State, Message, Saved, Node, Settings>): Promise<void>;
 export function linearizable<State>(options: ClientOptions<State>): Promise<void>;
-export function linearizable<State, Store>(options: StoreOptions<State, Store>): Promise<void>;
-export async function linearizable<State, Message, Saved, Node extends SansIoNode<Message, Saved>>(
-  options:
-    | NodeOptions<State, Message, Saved, Node>
-    | ClientOptions<State>
-    | StoreOptions<State, unknown>,
+export function linearizable<State, Store, Settings = unknown>(
+  options: StoreOptions<State, Store, Settings>,
+): Promise<void>;
+export async function linearizable<State>(
+  options: ClientOptions<State> | VirtualOptions<State>,
 ): Promise<void> {
   checkOptionNames(options);
   const vocabulary = new ModelOperations(options.model.name);
-  if ('client' in options) {
-    await checkClients(options, vocabulary);
-  } else if ('nodes' in options) {
-    const start = startNodes(options.nodes, vocabulary, keyModels.includes(options.model.name));
-    const faultsOn: BuiltInFault[] = [...nodeDefaults.faultsOn];
-    if (options.faults?.['partition'] !== false) faultsOn.push('oneWayPartition');
-    if (options.nodes.spares !== undefined) faultsOn.push('membership');
-    const mustProgress = options.nodes.spares === undefined && canAlwaysRecover(options);
-    const nodes = options.nodes.count;
-    const statesPromises = options.nodes.raft !== undefined;
-    const sizes = { ...nodeDefaults.sizes, burst: statesPromises ? RAFT_BURST_CLIENTS_MAX : 0 };
-    const kind = { ...nodeDefaults, start, sizes, faultsOn, nodes, mustProgress, statesPromises };
-    await check(propertyOf(options, vocabulary, kind), options.failover);
-  } else {
-    const start = startInProcess(options.start, vocabulary);
-    await check(propertyOf(options, vocabulary, { ...inProcessDefaults, start }), options.failover);
+  if ('client' in options) await checkClients(options, vocabulary);
+  else await check(virtualProperty(options, vocabulary), options.failover);
+}
+
+type VirtualOptions<State> =
+  | NodeOptions<State, unknown, unknown, AsyncNode<unknown, unknown>, object>
+  | StoreOptions<State, unknown, object>;
+
+function virtualProperty<State>(
+  options: VirtualOptions<State>,
+  vocabulary: ModelOperations,
+): PropertyUnderTest<State> {
+  const { count, spares, raft: rules = options.raft } = 'nodes' in options ? options.nodes : {};
+  const hasSpares = spares !== undefined;
+  const checksReads = keyModels.includes(options.model.name);
+  const raft = rules && { rules: rules as RaftOptions<unknown, unknown>, checksReads, hasSpares };
+  const clusters = clustersOf({ ...options, count });
+  const faultsOn: BuiltInFault[] = [...nodeDefaults.faultsOn];
+  if (options.faults?.['partition'] !== false) faultsOn.push('oneWayPartition');
+  if (hasSpares) faultsOn.push('membership');
+  const sizes = { ...nodeDefaults.sizes, burst: raft ? RAFT_BURST_CLIENTS_MAX : 0 };
+  const forNodes = { ...nodeDefaults, sizes, faultsOn, statesPromises: raft !== undefined };
+  if (!('nodes' in options)) {
+    const start = startInProcess(options.start, vocabulary, raft);
+    const kind = { ...inProcessDefaults, ...(raft && forNodes), start, clusters };
+    return propertyOf(options, vocabulary, kind);
   }
+  return propertyOf(options, vocabulary, {
+    ...forNodes,
+    start: startNodes(options.nodes, vocabulary, raft),
+    clusters,
+    nodes: fixedOf(count) ?? USUAL_COUNT,
+    mustProgress: !hasSpares && canAlwaysRecover(options),
+    detectsPromises: true,
+  });
 }
 
 /** Models in which `get` or `read` must return the latest value. */
@@ -158,7 +189,7 @@ function defaultFaultsOf<State, Store>(
     (faults[fault] ?? faultsOn.includes(fault)) === true;
   const all = [...faultsOn];
   // Duplicate messages only on unordered links; an ordered connection never does.
-  if (links === 'unordered' && faultsOn.length > 0) all.push('doubled');
+  if ((links === 'unordered' || isArbitrary(links)) && faultsOn.length > 0) all.push('doubled');
   if (statesPromises === true && isOn('late')) all.push('blocked');
   if (statesPromises === true && isOn('crash')) all.push('crashAtPromise');
   return all;
@@ -170,7 +201,8 @@ export function propertyOf<State, Store>(
   vocabulary: ModelOperations,
   kind: StoreKind<Store>,
 ): PropertyUnderTest<State> {
-  const { always, eventually, sometimes = {}, links = 'ordered', failover } = options;
+  const { always, eventually, sometimes = {}, failover } = options;
+  const links = fixedOf(options.links) ?? 'ordered';
   const chosen = { ...(failover === true && { outage: true }), ...options.faults };
   const faults = new FaultTable(chosen, defaultFaultsOf(options, kind));
   const hasOutages = chosen.outage === true;
@@ -185,6 +217,7 @@ export function propertyOf<State, Store>(
     evidence: property.evidence,
     invariants: { always, eventually, sometimes },
     links,
+    detectsPromises: kind.detectsPromises === true,
     timeoutMs,
     progress: progressOf(options, timeoutMs, kind.mustProgress),
     checksFailover: failover !== false,
@@ -193,8 +226,12 @@ export function propertyOf<State, Store>(
     eventuallyMs: options.eventuallyMs ?? 10_000,
     eventsMax: options.eventsMax ?? 100_000,
   };
-  const { nodes, routines = [], sentinel, hasGoroutines } = kind;
-  const inOrder: PlanRunOptions<Store> = { ...runOptions, links: 'one link' };
+  const { nodes, routines = [], sentinel, hasGoroutines, clusters } = kind;
+  const optionsFor = async ({ cluster }: Plan): Promise<PlanRunOptions<Store>> => {
+    if (!cluster) return runOptions;
+    requireValidCluster(cluster);
+    return { ...runOptions, links: cluster.links ?? links, ...(await kind.adaptTo?.(cluster)) };
+  };
   return {
     ...property,
     faultNames: faults.names,
@@ -203,17 +240,24 @@ export function propertyOf<State, Store>(
     plans: new PlanArbitrary({
       ...parts,
       nodes,
+      clusters,
       routines,
       sentinel,
       hasGoroutines,
       hasOutages,
       hasHardStates: kind.statesPromises === true || options.faults?.['blocked'] === true,
-      isAimed: nodes > 0,
+      isAimed: nodes > 0 || kind.statesPromises === true,
       isVirtual: true,
     }),
-    runPlan: (plan, trace) => runPlan(runOptions, plan, trace),
-    runPlanInOrder:
-      links === 'ordered' ? (plan, trace) => runPlan(inOrder, plan, trace) : undefined,
+    runPlan: async (plan, trace) => runPlan(await optionsFor(plan), plan, trace),
+    runPlanInOrder: async (plan, trace) => {
+      const usual = await optionsFor(plan);
+      return runPlan(
+        usual.links === 'ordered' ? { ...usual, links: 'one link' } : usual,
+        plan,
+        trace,
+      );
+    },
   };
 }
 

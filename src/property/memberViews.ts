@@ -1,4 +1,4 @@
-/** The interfaces of a simulated member: one for its own code and one for faults. */
+/** The interfaces of a simulated member: for its own code, for faults and for Raft's rules. */
 
 /** The environment of a simulated member: its peers, clock and disk. */
 export interface Self<T> {
@@ -9,10 +9,11 @@ export interface Self<T> {
   /**
    * Runs a function on another member and resolves with its result. The request or response may be
    * delayed or lost. If it is lost, the promise never settles, like an RPC without a timeout.
+   * `message` is a label for the trace, or the message itself, which the option `raft` needs.
    */
-  call<R>(to: number, label: string, run: (member: T) => R | Promise<R>): Promise<R>;
+  call<R>(to: number, message: string | object, run: (member: T) => R | Promise<R>): Promise<R>;
   /** Sends a one-way message. On arrival, `deliver` runs on the member `to`, unless it is down. */
-  send(to: number, label: string, deliver: (member: T) => unknown): void;
+  send(to: number, message: string | object, deliver: (member: T) => unknown): void;
   /** Waits for `ms` on this member's clock. */
   sleep(ms: number): Promise<void>;
   /** Returns the time on this member's clock, in milliseconds. */
@@ -55,4 +56,17 @@ export interface FaultTarget {
   setClockRate(rate: number): void;
   /** Moves the member's wall clock forward or back by `ms`. */
   jumpClock(ms: number): void;
+}
+
+/** What members tell the checker of Raft's rules. */
+export interface RaftObserver {
+  started(id: number, node: unknown): void;
+  /** Checks the state of a node that is idle. It must precede each message and served read. */
+  observe(id: number): void;
+  /** Notes a message between nodes. Returns a function to call when it arrives. */
+  sent(from: number, to: number, message: unknown, request?: unknown): () => void;
+  /** Notes a request. For a read, it returns a function to call when the node serves it. */
+  requested(id: number, f: string): (() => void) | undefined;
+  /** Notes that an event has ended, together with all promises that it settled. */
+  onIdle(): void;
 }

@@ -13,6 +13,7 @@ import { Refused, withoutStack } from './methods';
 import { randomNumbers } from './randomNumbers';
 import type { SimulatedMessage } from './runTrace';
 import type { ActiveMember, StoreEnvironment } from './storeEnvironment';
+import { labelOf, summaryOf } from './messageText';
 
 const listPeers = Symbol('listPeers');
 
@@ -90,8 +91,14 @@ export class Member<T> implements FaultTarget, ActiveMember {
           return;
         }
         const unsubscribe = this.onCrash(() => reject(withoutStack(Error, `member ${id} crashed`)));
-        this.serve(run, resolve, reject, (settle, kind) => {
+        let onServed: (() => void) | undefined;
+        const handle = (peer: T): R | Promise<R> => {
+          onServed = world.raft?.requested(id, label);
+          return run(peer);
+        };
+        this.serve(handle, resolve, reject, (settle, kind) => {
           unsubscribe();
+          if (kind === 'response to' && onServed !== undefined) this.afterObserving(onServed);
           this.send({ label: `${kind} ${label}`, from: id, isNeverDuplicated: true }, settle);
         });
       });
@@ -107,6 +114,7 @@ export class Member<T> implements FaultTarget, ActiveMember {
     this.world.activeMember = this;
     try {
       this.running = { value: this.boot(this.self(), this) };
+      this.world.raft?.started(this.id, this.running.value);
     } finally {
       this.world.activeMember = activeMember;
     }
@@ -234,12 +242,12 @@ export class Member<T> implements FaultTarget, ActiveMember {
       id,
       [listPeers]: () =>
         all.filter((peer) => peer.id !== id && !peer.hasLeft).map((peer) => peer.id),
-      call: (to, label, run) =>
+      call: (to, message, run) =>
         world.promise((resolve, reject) => {
-          if (isSameIncarnation()) this.call(to, label, run, resolve, reject);
+          if (isSameIncarnation()) this.call(to, message, run, resolve, reject);
         }),
-      send: (to, label, deliver) => {
-        if (isSameIncarnation()) this.sendOneWay(to, label, deliver);
+      send: (to, message, deliver) => {
+        if (isSameIncarnation()) this.sendOneWay(to, message, deliver);
       },
       storage: <S>(name: string, create: () => S): S => {
         this.storage ??= new Map();
@@ -275,10 +283,10 @@ export class Member<T> implements FaultTarget, ActiveMember {
             finish();
             resolve();
           });
-          world.send(
-            { label: `member ${this.id}: sync completion`, isOrphaned: () => !isSameIncarnation() },
-            done,
-          );
+          const label = `member ${this.id}: sync completion`;
+          // `raft` turns on the loss of messages, which must not leave a disk hanging.
+          const isReliable = world.raft !== undefined;
+          world.send({ label, isReliable, isOrphaned: () => !isSameIncarnation() }, done);
         }),
     };
   }
@@ -289,7 +297,7 @@ export class Member<T> implements FaultTarget, ActiveMember {
     throw new RangeError(`there is no member ${id}: ids are 0 to ${this.members.length - 1}`);
   }
 
-  private sendOneWay(to: number, label: string, deliver: (peer: T) => unknown): void {
+  private sendOneWay(to: number, message: unknown, deliver: (peer: T) => unknown): void {
     const { world, id, lastSent } = this;
     const receiver = this.peer(to);
     if (world.leaders.hasWatchers && to !== id) {
@@ -298,14 +306,13 @@ export class Member<T> implements FaultTarget, ActiveMember {
       // A follower responds to its leader, whereas a leader sends to several members at once.
       if (isBroadcast) world.leaders.reportSign(id, 'broadcast');
     }
-    this.send({ label, from: id, to: receiver.id, isOrphaned: () => !receiver.isUp }, () => {
-      if (receiver.isUp) receiver.bound(() => void deliver(receiver.current))();
-    });
+    const route = { label: labelOf(message), to, isOrphaned: () => !receiver.isUp };
+    this.sendToPeer(route, [message], () => receiver.bound(() => void deliver(receiver.current))());
   }
 
   private call<R>(
     to: number,
-    label: string,
+    message: unknown,
     run: (peer: T) => R | Promise<R>,
     resolve: (value: R) => void,
     reject: (reason: unknown) => void,
@@ -313,15 +320,14 @@ export class Member<T> implements FaultTarget, ActiveMember {
     const callee = this.peer(to);
     const caller = this.incarnation;
     const isOrphaned = (): boolean => this.incarnation !== caller;
-    const arrive = (): void => {
-      if (!callee.isUp) return;
-      callee.serve(run, resolve, reject, (settle, kind) => {
-        const reply = { label: `${kind} ${label}`, from: to, to: this.id, isOrphaned };
-        callee.send(reply, this.bound(settle, caller));
+    const label = labelOf(message);
+    const arrive = (): void =>
+      callee.serve(run, resolve, reject, (settle, kind, response) => {
+        const route = { label: `${kind} ${label}`, to: this.id, isOrphaned };
+        callee.sendToPeer(route, [response, message], this.bound(settle, caller));
       });
-    };
     this.world.recordCall(this.id, to, this.members.length - 1);
-    this.send({ label, from: this.id, to, isOrphaned: () => !callee.isUp }, arrive);
+    this.sendToPeer({ label, to, isOrphaned: () => !callee.isUp }, [message], arrive);
   }
 
   /** Executes an incoming call. `reply` sends the result, unless the member crashes first. */
@@ -329,23 +335,47 @@ export class Member<T> implements FaultTarget, ActiveMember {
     run: (peer: T) => R | Promise<R>,
     resolve: (value: R) => void,
     reject: (reason: unknown) => void,
-    reply: (settle: () => void, kind: ReplyKind) => void,
+    reply: (settle: () => void, kind: ReplyKind, response?: R) => void,
   ): void {
     const { incarnation } = this;
-    const respond = (settle: () => void, kind: ReplyKind): void =>
-      this.bound(() => reply(settle, kind), incarnation)();
+    const respond: typeof reply = (settle, kind, response) =>
+      this.bound(() => reply(settle, kind, response), incarnation)();
     const start = async (): Promise<R> => run(this.current);
     this.bound(() => {
       void start().then(
-        (value) => respond(() => resolve(value), 'response to'),
+        (value) => respond(() => resolve(value), 'response to', value),
         (error: unknown) => respond(() => reject(error), 'rejection of'),
       );
     })();
   }
 
+  private sendToPeer(
+    { label, to, isOrphaned }: Required<Pick<SimulatedMessage, 'label' | 'to' | 'isOrphaned'>>,
+    [message, request]: readonly [message: unknown, request?: unknown],
+    deliver: () => void,
+  ): void {
+    const { raft, trace } = this.world;
+    let onArrival: (() => void) | undefined;
+    if (raft) this.afterObserving(() => (onArrival = raft.sent(this.id, to, message, request)));
+    const body = trace.isRecording ? summaryOf(message) : undefined;
+    this.send({ label, body, from: this.id, to, isOrphaned }, () => {
+      if (isOrphaned()) return;
+      onArrival?.();
+      deliver();
+    });
+  }
+
+  private afterObserving(check: () => void): void {
+    this.world.whenIdle(() => {
+      this.world.raft!.observe(this.id);
+      check();
+    });
+  }
+
   private send(message: SimulatedMessage, deliver: () => void): void {
     this.world.send(message, deliver);
-    if (this.restartsLeft === 0) return;
+    // The message's Raft promise is noted later, and may still plan a crash.
+    if (this.restartsLeft === 0 && this.world.raft === undefined) return;
     // `hasSent` may crash this member, so call it only after the sending code has yielded.
     const sent = this.bound(() => this.hasSent(`"${message.label}"`));
     this.world.after(0, sent);

@@ -89,3 +89,7 @@ export function errorText(error: unknown): string {
   const text = `${error.name}: ${error.message.replaceAll(COLOURS, '')}`;
   return [text, ...(frame === undefined ? [] : [frame.trim()])].join(' ');
 }
+
+export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
+  return typeof (value as Partial<Promise<T>> | undefined)?.then === 'function';
+}

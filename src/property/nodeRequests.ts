@@ -12,39 +12,29 @@ export type NodeAnswer =
   | { readonly id: number; readonly value?: unknown }
   | { readonly id: number; readonly refused: string };
 
-interface NodeOutput {
-  readonly answers?: readonly NodeAnswer[];
-}
-
 export interface NodeRequest<Node> {
   readonly sender: string;
   /** The node to try first. It differs by client, so that a stale leader also gets requests. */
   readonly first: number;
   readonly isOpen: () => boolean;
-  readonly submit: (member: Member<Node>, id: number) => NodeOutput | undefined;
+  readonly submit: (member: Member<Node>, id: number) => void;
   readonly onResponse: (value: unknown) => void;
   readonly onRefused?: (node: number, reason: string) => void;
   /** Called when the outcome of the request is indeterminate. */
   readonly onIndeterminate: (error: string) => void;
 }
 
-/** Calls `run` on a simulated node, and processes the output that it returns. */
-type RunOnNode<Node> = (
-  member: Member<Node>,
-  run: () => NodeOutput | undefined,
-) => NodeOutput | undefined;
-
 /** Delay before retrying a rejected request on the next node, since there may be no leader. */
 const RETRY_DELAY_MS = 2;
 
 export class NodeRequests<Node> {
   private readonly open = new Map<number, (answer: NodeAnswer) => void>();
+  private readonly rejected = new Set<number>();
   private nextId = 0;
 
   constructor(
     private readonly world: StoreEnvironment,
     private readonly members: readonly Member<Node>[],
-    private readonly act: RunOnNode<Node>,
   ) {}
 
   send(request: NodeRequest<Node>, tries = 0): void {
@@ -72,20 +62,22 @@ export class NodeRequests<Node> {
       const unsubscribe = member.onCrash(() => {
         if (open.delete(id)) request.onIndeterminate(`node ${to} crashed`);
       });
-      member.bound(() => {
-        const output = this.act(member, () => request.submit(member, id));
-        const isRejected = output?.answers?.some(
-          (response) => response.id === id && 'refused' in response,
-        );
-        if (isRejected === true) return;
+      const noteIfAccepted = (): void => {
+        if (this.rejected.has(id)) return;
         if (world.trace.isRecording) world.log(`node ${to} accepts the request from ${sender}`, to);
         // A node that accepts a request is the leader, or forwards to the leader.
         world.leaders.reportSign(to, 'request');
+      };
+      member.bound(() => {
+        request.submit(member, id);
+        // The output of an async method is queued behind the first task.
+        world.whenIdle(() => world.whenIdle(noteIfAccepted));
       })();
     });
   }
 
   answer(member: Member<Node>, answer: NodeAnswer): void {
+    if ('refused' in answer) this.rejected.add(answer.id);
     const end = this.open.get(answer.id);
     if (end === undefined) return;
     // A response in flight is delivered even if its node crashes now.

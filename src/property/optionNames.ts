@@ -5,6 +5,7 @@ import type { ClientOptions, NodeOptions, PropertyRunOptions, StoreOptions } fro
 import type { PlanSizes } from './plan';
 import type { NodesOptions } from './sansIo';
 import { TestMistake } from './testMistake';
+import type { RaftOptions } from './raftNodes';
 
 /** Lists the keys of a type. The compiler rejects a list that is incomplete. */
 function keysOf<T>(keys: Record<keyof T, 0>): readonly string[] {
@@ -43,6 +44,8 @@ const virtualNames = keysOf<Omit<Virtual, Shared>>({
   start: 0,
   nodes: 0,
   links: 0,
+  settings: 0,
+  raft: 0,
   failover: 0,
   eventsMax: 0,
   diagram: 0,
@@ -65,6 +68,7 @@ const nestedNames = {
     describe: 0,
     raft: 0,
   }),
+  raft: keysOf<RaftOptions<never, never>>({ stateOf: 0, promiseOf: 0, isReady: 0 }),
   judge: ['nodesMax', 'bytesMax', 'budgetMs', 'spentMs', 'now', 'heap', 'deciders'],
 };
 const customFaultNames = ['inject', 'heal', 'argument'];

@@ -2,16 +2,17 @@
 
 import type { CheckOptions, Model } from '../../models';
 import type { DiskModel } from '../disk/crashState';
-import type { ValueArbitrary } from './arbitrary';
+import type { Drawable, ValueArbitrary } from './arbitrary';
 import type { Reached } from './evidence';
 import type { Faults } from './faults';
 import type { Start } from './inProcess';
 import type { MakeClient, RealFaults } from './inRealTime';
 import type { Invariants } from './invariants';
-import type { Argument, PlanSizes } from './plan';
+import type { Argument, Links, PlanSizes } from './plan';
 import type { RealInvariantOptions } from './realInvariants';
-import type { NodesOptions, RunningNodes, SansIoNode } from './sansIo';
+import type { AsyncNode, NodesOptions, RunningNodes } from './sansIo';
 import type { WrittenPlan } from './writtenPlan';
+import type { RaftOptions } from './raftNodes';
 
 export interface PropertyRunOptions {
   /**
@@ -65,20 +66,20 @@ export interface PropertyOptions<State, Store> extends Partial<PropertyRunOption
   readonly operations?: Readonly<Record<string, ValueArbitrary<Argument>>>;
   /**
    * Faults by name: a boolean for a built-in fault, or `{ inject, heal? }` for a custom one.
-   * Default: none; with `nodes`, all that apply except `tornWrites` and `clockJump`.
+   * Default: none; with `nodes` or `raft`, all that apply except `tornWrites` and `clockJump`.
    *
    * `doubled` applies to unordered links, `membership` to nodes with `spares`, and
    * `oneWayPartition` unless `partition` is off. `blocked` and `crashAtPromise` apply with
-   * `nodes.raft`. A function is short for `{ inject }`. With `client`,
+   * `raft`. A function is short for `{ inject }`. With `client`,
    * only custom faults are available.
    */
   readonly faults?: Faults<Store>;
   /**
-   * `'unordered'` lets messages overtake each other. Default `'ordered'`.
+   * `'unordered'` lets messages overtake each other; an arbitrary draws it. Default `'ordered'`.
    *
    * Ordered links behave like TCP connections. A link is a pair of members or a message label.
    */
-  readonly links?: 'ordered' | 'unordered';
+  readonly links?: Drawable<Links>;
   /**
    * Invariant that is checked after each event. Returning `false` or a message fails the run.
    *
@@ -128,10 +129,19 @@ export interface PropertyOptions<State, Store> extends Partial<PropertyRunOption
   readonly diagram?: string | false;
 }
 
+/** Options that describe the members of a store in virtual time. */
+export interface MemberOptions<Settings, Message, Node> {
+  /** An arbitrary for an object with the store's own settings, which `start` receives. */
+  readonly settings?: ValueArbitrary<Settings & object>;
+  /** Checks Raft's invariants and promises, given as `{ stateOf, promiseOf, isReady? }`. */
+  readonly raft?: RaftOptions<Message, Node>;
+}
+
 /** Options for a promise-based store that runs in this process. */
-export interface StoreOptions<State, Store> extends PropertyOptions<State, Store> {
+export interface StoreOptions<State, Store, Settings = unknown>
+  extends PropertyOptions<State, Store>, MemberOptions<Settings, never, never> {
   /** Function that creates a store with async methods for each run. */
-  readonly start: Start<Store>;
+  readonly start: Start<Store, Settings>;
 }
 
 /** Options for testing nodes that do no I/O themselves. Invariants receive the running nodes. */
@@ -139,14 +149,16 @@ export interface NodeOptions<
   State,
   Message,
   Saved,
-  Node extends SansIoNode<Message, Saved>,
-> extends PropertyOptions<State, RunningNodes<Node>> {
+  Node extends AsyncNode<Message, Saved>,
+  Settings = unknown,
+>
+  extends PropertyOptions<State, RunningNodes<Node>>, MemberOptions<Settings, Message, Node> {
   /**
-   * Sans-I/O state machines, like etcd's Raft library, given as `{ count, start, spares?, raft? }`.
+   * Sans-I/O state machines, like etcd's Raft library, given as `{ count, start, spares? }`.
    *
    * An error that a node throws fails the run.
    */
-  readonly nodes: NodesOptions<Message, Saved, Node>;
+  readonly nodes: NodesOptions<Message, Saved, Node, Settings>;
 }
 
 /** Options of `checkGoNode`. Times follow the election timeout, and links are unordered. */
@@ -154,10 +166,10 @@ export interface GoNodeOptions
   extends
     Partial<PropertyRunOptions>,
     Pick<PropertyOptions<unknown, void>, 'sizes' | 'timeoutMs' | 'links' | 'diagram'> {
-  /** Number of nodes. Default 3. */
-  readonly count?: number;
-  /** The environment variables of each node. Default: none. */
-  readonly env?: Readonly<Record<string, string>>;
+  /** Number of nodes, or an arbitrary for it. Default 3. */
+  readonly count?: Drawable<number>;
+  /** The environment variables of each node. A value may be an arbitrary. Default: none. */
+  readonly env?: Readonly<Record<string, Drawable<string | number | boolean>>>;
   /** Turns faults on or off. Default: all that the node supports. */
   readonly faults?: Readonly<Record<string, boolean>>;
   /** The crash states of the disk: those of ext4 (the default, `journal`) or of `posix`. */

@@ -41,7 +41,18 @@ export interface PlannedFault extends AimedStep {
   readonly held: readonly number[];
 }
 
+export type Links = 'ordered' | 'unordered';
+
+/** What a plan has drawn for the options of the same names. */
+export interface PlannedCluster {
+  readonly count?: number;
+  readonly links?: Links;
+  /** The store's own settings. For a Go node, these are environment variables. */
+  readonly settings?: object;
+}
+
 export interface Plan {
+  readonly cluster?: PlannedCluster;
   /** The operations, in the order in which each client invokes them. */
   readonly operations: readonly PlannedOperation[];
   readonly faults: readonly PlannedFault[];
@@ -67,7 +78,7 @@ export interface PlanSizes {
   readonly gapMs: number;
   /** Maximum extra latency between members. Default 5 / 8 / 0. */
   readonly jitterMs: number;
-  /** Most further clients in a burst of load. Default 0; 8 with `nodes.raft`, and 32 for Go. */
+  /** Most further clients in a burst of load. Default 0; 8 with `raft`, and 32 for Go. */
   readonly burst?: number;
 }
 

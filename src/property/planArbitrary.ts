@@ -7,11 +7,19 @@
 
 import fc, { type Arbitrary, type Random } from 'fast-check';
 
-import type { ValueArbitrary } from './arbitrary';
+import { requireArbitraries, type ValueArbitrary } from './arbitrary';
+import { simplestOf } from './drawnCluster';
 import type { BuiltInFault } from './faults';
 import { drawAimedSteps, drawBurst, drawStalls, eventsOf, type PlanDraft } from './focusedPlans';
 import { absences, drawHardStates } from './hardStates';
-import type { Argument, Plan, PlanSizes, PlannedFault, PlannedOperation } from './plan';
+import type {
+  Argument,
+  Plan,
+  PlanSizes,
+  PlannedCluster,
+  PlannedFault,
+  PlannedOperation,
+} from './plan';
 import { perturbedPlans } from './perturbedPlans';
 import { oneIn, pick, randomDuration } from './randomNumbers';
 import { rearrangedPlans, smallerPlans, type SmallerPlan } from './smallerPlans';
@@ -19,6 +27,8 @@ import { rearrangedPlans, smallerPlans, type SmallerPlan } from './smallerPlans'
 export interface PlanParts extends PlanSizes {
   readonly operationsOf: Readonly<Record<string, ValueArbitrary<Argument>>>;
   readonly faultsOf: Readonly<Record<string, ValueArbitrary<unknown>>>;
+  /** Draws the cluster of each plan, if the test varies it. */
+  readonly clusters?: Arbitrary<PlannedCluster> | undefined;
   /** Whether cases run in virtual time, where shrinking can afford thousands of runs. */
   readonly isVirtual: boolean;
   /** Number of nodes that a plan can send a client to. Default 0: the store routes requests. */
@@ -48,10 +58,14 @@ const leaderFaults: readonly string[] = ['partition', 'crash', 'pause'] satisfie
 /** An outage adds an election to its plan, so only some plans have one. */
 const OUTAGE_ONE_IN = 4;
 const SEED_MAX = 1_000_000;
+/** A simpler cluster elects other leaders at other times, so it gets several seeds. */
+const CLUSTER_SEEDS = 16;
 
 interface DrawnArguments {
   readonly operations: fc.Value<Argument>[];
   readonly faults: fc.Value<unknown>[];
+  readonly cluster: fc.Value<PlannedCluster> | undefined;
+  readonly hasShrunkSteps?: boolean;
 }
 
 /**
@@ -85,19 +99,9 @@ interface DrawState {
   readonly random: Random;
   readonly biasFactor: number | undefined;
   readonly focus: PlanFocus;
+  readonly nodes: number;
   readonly delayProbability: number;
   readonly drawn: DrawnArguments;
-}
-
-/** Checks that the given values are fast-check arbitraries, from any copy of the library. */
-function requireArbitraries<T>(
-  arbitraries: Readonly<Record<string, ValueArbitrary<T>>>,
-): Readonly<Record<string, Arbitrary<T>>> {
-  for (const [name, arbitrary] of Object.entries(arbitraries)) {
-    if (typeof (arbitrary as Partial<Arbitrary<T>> | undefined)?.generate === 'function') continue;
-    throw new TypeError(`"${name}" needs a fast-check arbitrary, got ${typeof arbitrary}`);
-  }
-  return arbitraries as unknown as Readonly<Record<string, Arbitrary<T>>>;
 }
 
 export class PlanArbitrary extends fc.Arbitrary<Plan> {
@@ -137,6 +141,7 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
 
   generate(random: Random, biasFactor: number | undefined): fc.Value<Plan> {
     const { parts } = this;
+    const cluster = parts.clusters?.generate(random, biasFactor);
     const focus = pick(random, this.focuses);
     const delayProbability = focus === 'leaders' ? 0 : pick(random, delayProbabilities);
     const draw: DrawState = {
@@ -144,7 +149,8 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
       biasFactor,
       focus,
       delayProbability,
-      drawn: { operations: [], faults: [] },
+      nodes: cluster?.value.count ?? parts.nodes ?? 0,
+      drawn: { operations: [], faults: [], cluster },
     };
     const { operations, faults } = this.steps(draw);
     const seed = random.nextInt(0, SEED_MAX);
@@ -152,7 +158,17 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     const hasJitter =
       focus === 'races' || focus === 'first election' || oneIn(random, focus === 'leaders' ? 4 : 2);
     const jitterMs = hasJitter ? random.nextInt(0, parts.jitterMs) : 0;
-    return new fc.Value({ operations, faults, seed, jitterMs }, draw.drawn);
+    const plan = { ...(cluster && { cluster: cluster.value }), operations, faults, seed, jitterMs };
+    return new fc.Value(plan, draw.drawn);
+  }
+
+  /** Gives a written plan the simplest value of whatever the test draws and the plan omits. */
+  withCluster(plan: Plan): Plan {
+    if (this.parts.clusters === undefined) return plan;
+    const simplest = simplestOf(this.parts.clusters);
+    const settings = { ...simplest.settings, ...plan.cluster?.settings };
+    const cluster = { ...simplest, ...plan.cluster, ...(simplest.settings && { settings }) };
+    return { ...plan, cluster };
   }
 
   private steps(draw: DrawState): Pick<Plan, 'operations' | 'faults'> {
@@ -198,7 +214,7 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
     return {
       random,
       sizes: parts,
-      nodes: parts.nodes ?? 0,
+      nodes: draw.nodes,
       operationNames,
       faultNames,
       held: () => this.held(draw),
@@ -255,8 +271,8 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
   }
 
   private quorumRace(draw: DrawState): readonly PlannedOperation[] {
-    const { random } = draw;
-    const { clients, operations: max, nodes = 0 } = this.parts;
+    const { random, nodes } = draw;
+    const { clients, operations: max } = this.parts;
     const main = pick(random, this.operationNames);
     const others = this.operationNames.filter((f) => f !== main);
     const hotKeys = new Map<unknown, fc.Value<Argument>>();
@@ -269,7 +285,7 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
       // Concurrent clients often share a node here, whereas in other plans each has its own.
       if (oneIn(random, 2)) node = random.nextInt(0, nodes - 1);
       if (oneIn(random, 4)) at++;
-      const held = isStalled ? this.stall(random) : [];
+      const held = isStalled ? this.stall(draw) : [];
       return { client: i % clients, node, at, f, argument, held };
     });
   }
@@ -329,17 +345,34 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
   private *shrinks(plan: Plan, drawn: DrawnArguments | undefined): Generator<fc.Value<Plan>> {
     const valueOf = (candidate: SmallerPlan): fc.Value<Plan> => {
       const remaining = drawn && {
+        cluster: drawn.cluster,
+        hasShrunkSteps: true,
         operations: candidate.operations.map((i) => drawn.operations[i]!),
         faults: candidate.faults.map((i) => drawn.faults[i]!),
       };
       return new fc.Value(candidate.plan, remaining);
     };
+    // A plan that still has all of its steps is the most likely to fail on another cluster too.
+    if (drawn?.hasShrunkSteps !== true) yield* this.simplerClusters(plan, drawn, [plan.seed]);
     for (const candidate of smallerPlans(plan)) yield valueOf(candidate);
     // Hand-written plans lack fast-check's shrink context, so their arguments are not shrunk.
     if (drawn !== undefined) yield* this.smallerArguments(plan, drawn);
+    yield* this.simplerClusters(plan, drawn, new Set([plan.seed, ...Array(CLUSTER_SEEDS).keys()]));
     for (const candidate of rearrangedPlans(plan)) yield valueOf(candidate);
     if (this.parts.isVirtual)
       for (const candidate of perturbedPlans(plan)) yield valueOf(candidate);
+  }
+
+  private *simplerClusters(
+    plan: Plan,
+    drawn: DrawnArguments | undefined,
+    seeds: Iterable<number>,
+  ): Generator<fc.Value<Plan>> {
+    if (drawn?.cluster === undefined) return;
+    for (const seed of seeds) {
+      for (const cluster of this.parts.clusters!.shrink(drawn.cluster.value, drawn.cluster.context))
+        yield new fc.Value({ ...plan, cluster: cluster.value, seed }, { ...drawn, cluster });
+    }
   }
 
   private *smallerArguments(plan: Plan, drawn: DrawnArguments): Generator<fc.Value<Plan>> {
@@ -364,8 +397,8 @@ export class PlanArbitrary extends fc.Arbitrary<Plan> {
    * Delays one broadcast of an operation, from a random message on. That can leave a write on a
    * minority, which independent delays rarely do because they must hit every receiver.
    */
-  private stall(random: Random): readonly number[] {
-    const { heldMs, nodes = 0 } = this.parts;
+  private stall({ random, nodes }: DrawState): readonly number[] {
+    const { heldMs } = this.parts;
     const first = random.nextInt(1, 2 * nodes + 2);
     const ms = random.nextInt(Math.ceil(heldMs / 4), Math.ceil(heldMs / 2));
     return Array.from({ length: first + nodes }, (_, i) => (i < first ? 0 : ms));

@@ -23,14 +23,16 @@ export interface RaftState {
   /** The node's commit index: the number of committed entries, including compacted ones. */
   readonly committed: number;
   /** Number of entries applied to the state machine, including those in a snapshot. */
-  readonly applied?: number;
+  readonly applied?: number | undefined;
   /** The data of the state machine. Nodes with the same `applied` must have equal data. */
   readonly stateMachine?: unknown;
-  /** For `nodes.raft`: the node that it voted for in `term`, or null. Default: not checked. */
+  /** For `raft`: the node that it voted for in `term`, or null. Default: not checked. */
   readonly vote?: number | null | undefined;
-  /** For `nodes.raft`: the voters, if they change. In a joint configuration, the new ones. */
+  /** For `raft`: the voters, if they change. In a joint configuration, the new ones. */
   readonly voters?: readonly number[] | undefined;
-  /** For `nodes.raft`: whether each read waits for a majority, and so relies on no lease. */
+  /** For `raft`: the old voters of a joint configuration. Otherwise empty or undefined. */
+  readonly oldVoters?: readonly number[] | undefined;
+  /** For `raft`: whether each read waits for a majority, and so relies on no lease. */
   readonly confirmsReads?: boolean | undefined;
 }
 

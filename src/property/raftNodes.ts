@@ -1,67 +1,136 @@
-/** Shows the states, messages and reads of sans-I/O nodes to Raft's invariants and promises. */
+/**
+ * Shows the states, messages and reads of JavaScript nodes to Raft's invariants and promises.
+ *
+ * Invariant: async code is observed only when it is idle, and what it did is checked after that.
+ * In between, a correct library may have changed only half of its state.
+ */
 
 import type { RunView } from './invariants';
-import type { NodeAnswer } from './nodeRequests';
+import type { FaultTarget, RaftObserver } from './memberViews';
+import { isPromise } from './methods';
 import { raftInvariants, type RaftState } from './raftInvariants';
 import { RaftPromises, type RaftPromise } from './raftPromises';
 import type { StoreEnvironment } from './storeEnvironment';
 import { TestMistake } from './testMistake';
-import type { Request } from './vocabulary';
 
 /** Describes nodes and their messages in the terms of the Raft paper. */
 export interface RaftOptions<Message, Node> {
   /** `vote` and `voters` use the ids of the test, which start at 0. */
   readonly stateOf: (node: Node) => Omit<RaftState, 'id'>;
-  readonly promiseOf: (message: Message) => RaftPromise | undefined;
+  /** If the message is the response to a member's `call`, `request` is what that call sent. */
+  readonly promiseOf: (message: Message, request?: Message) => RaftPromise | undefined;
+  /** Whether the node has loaded its saved state. Until then, it is not checked. Default true. */
+  readonly isReady?: (node: Node) => boolean;
 }
 
-interface RaftCluster {
-  readonly count: number;
-  readonly spares?: number;
+export interface RaftSetup {
+  readonly rules: RaftOptions<unknown, unknown>;
   /** Whether the model requires a read to return the latest value. */
   readonly checksReads: boolean;
+  readonly hasSpares: boolean;
 }
 
-export class RaftNodes<Message, Node> {
-  readonly promises: RaftPromises;
+export class RaftNodes implements RaftObserver {
+  private readonly promises: RaftPromises;
   private readonly invariants = raftInvariants((state: RaftState) => state);
   private readonly run: RunView;
-  private readonly reads = new Map<number, { readonly node: number; readonly serve: () => void }>();
+  /** The latest node of each member, even if it has just crashed. */
+  private readonly nodes: unknown[] = [];
 
   constructor(
-    private readonly options: RaftOptions<Message, Node>,
-    private readonly cluster: RaftCluster,
+    private readonly setup: RaftSetup,
+    voterCount: number,
+    private readonly members: readonly FaultTarget[],
     private readonly world: StoreEnvironment,
     run: RunView,
   ) {
-    if (typeof options.stateOf !== 'function' || typeof options.promiseOf !== 'function')
-      throw new TestMistake('"nodes.raft" needs the functions "stateOf" and "promiseOf"');
+    if (typeof setup.rules.stateOf !== 'function' || typeof setup.rules.promiseOf !== 'function')
+      throw new TestMistake('"raft" needs the functions "stateOf" and "promiseOf"');
     // `changedNode` shows a restart only once, and the test's own `always` may need it.
     this.run = { ...run, changedNode: undefined };
-    const voters = Array.from({ length: cluster.count }, (_, id) => id);
+    const voters = Array.from({ length: voterCount }, (_, id) => id);
     this.promises = new RaftPromises(voters, world.events, (text) => (world.defect ??= text));
-    world.leaders.isLeader = (id) => this.promises.isLeader(id);
+    world.leaders.isLeader = (id) =>
+      world.hasPromises ? this.stateOf(id)?.isLeader === true : this.promises.isLeader(id);
   }
 
-  observe(id: number, node: Node, answers: readonly NodeAnswer[] = []): void {
+  started(id: number, node: unknown): void {
+    this.nodes[id] = node;
+    this.promises.started(id);
+    this.world.whenIdle(() => this.observe(id));
+  }
+
+  sent(from: number, to: number, message: unknown, request?: unknown): () => void {
+    const isEmpty = message === undefined || message === null;
+    const promise = isEmpty ? undefined : this.setup.rules.promiseOf(message, request);
+    return this.promises.sent(from, to, promise);
+  }
+
+  requested(id: number, f: string): (() => void) | undefined {
+    const isRead = this.setup.checksReads && (f === 'get' || f === 'read');
+    return isRead ? this.promises.beginRead(id) : undefined;
+  }
+
+  /** Async code may change its state without any output. */
+  onIdle(): void {
+    const { hasPromises, activeMember } = this.world;
+    if (!hasPromises) return;
+    for (const { id, isUp } of this.members)
+      if (isUp && id === (activeMember?.id ?? id)) this.observe(id);
+  }
+
+  private stateOf(id: number): RaftState | undefined {
+    const node = this.nodes[id];
+    const { rules, hasSpares } = this.setup;
+    if (node === undefined) return undefined;
+    if (isPromise(node))
+      throw new TestMistake('with "raft", a member must be created at once, not by a promise');
+    if (rules.isReady !== undefined && !rules.isReady(node)) return undefined;
+    const live = rules.stateOf(node);
+    if (isPromise(live) || live?.log === undefined || isPromise(live.log)) {
+      throw new TestMistake(
+        '"raft.stateOf" must return the state with its "log" at once, and not as a promise. ' +
+          'For a node that is still starting, add "raft.isReady"',
+      );
+    }
+    const [voters, oldVoters] = [live.voters?.slice(), live.oldVoters?.slice()];
+    if (voters === undefined && hasSpares)
+      throw new TestMistake('with "spares", "raft.stateOf" must return the "voters"');
+    // V8 is slow to extend a spread object, which would halve the speed of a test.
+    const {
+      term,
+      isLeader,
+      dropped = 0,
+      committed,
+      applied,
+      stateMachine,
+      vote,
+      confirmsReads,
+    } = live;
+    const log = live.log.slice();
+    return {
+      id,
+      term,
+      isLeader,
+      log,
+      dropped,
+      committed,
+      applied,
+      stateMachine,
+      vote,
+      voters,
+      oldVoters,
+      confirmsReads,
+    } satisfies Record<keyof RaftState, unknown>;
+  }
+
+  observe(id: number): void {
     const { promises, world } = this;
-    const live = this.options.stateOf(node);
-    const state = { ...live, id, log: live.log.slice(), voters: live.voters?.slice() };
-    if (state.voters === undefined && this.cluster.spares !== undefined)
-      throw new TestMistake('with "spares", "nodes.raft.stateOf" must return the "voters"');
+    const state = this.stateOf(id);
+    if (state === undefined) return;
     if (state.isLeader && !promises.isLeader(id)) world.events.reportLeader(id, true);
     const verdict = this.invariants([state], this.run);
     if (verdict !== true) world.defect ??= verdict;
     promises.observe(state);
-    for (const answer of answers) {
-      const read = this.reads.get(answer.id);
-      this.reads.delete(answer.id);
-      if (read?.node === id && !('refused' in answer)) read.serve();
-    }
-  }
-
-  requested(node: number, { f }: Request, id: number): void {
-    if (this.cluster.checksReads && (f === 'get' || f === 'read'))
-      this.reads.set(id, { node, serve: this.promises.beginRead(node) });
   }
 }

@@ -19,12 +19,15 @@ export type RaftPromise =
   | { readonly type: 'campaign' | 'vote'; readonly term: number }
   | { readonly type: 'ack'; readonly term: number; readonly index: number };
 
+/** The sets of voters that each need a majority. A joint configuration has two. */
+type Configuration = readonly (readonly number[])[];
+
 /** What was promised in one term. The arrays are indexed by node. */
 class Term {
   /** The leader's state when it was elected. Every later entry of its log has this term. */
   leader: RaftState | undefined;
   /** The leader's latest configuration. */
-  voters: readonly number[] = [];
+  configuration: Configuration = [[]];
   /** Whether a majority has acknowledged an entry of this term. */
   isEstablished = false;
   readonly candidates: (RaftState | undefined)[] = [];
@@ -38,8 +41,8 @@ function lastIndexOf({ log, dropped = 0 }: RaftState): number {
   return dropped + log.length;
 }
 
-function isMajority(voters: readonly number[], agrees: (voter: number) => boolean): boolean {
-  return 2 * voters.filter(agrees).length > voters.length;
+function isQuorum(configuration: Configuration, agrees: (voter: number) => boolean): boolean {
+  return configuration.every((voters) => 2 * voters.filter(agrees).length > voters.length);
 }
 
 function requireValid(promise: RaftPromise): void {
@@ -151,12 +154,18 @@ export class RaftPromises {
       // A leader that has committed all entries of earlier terms cannot miss any.
       else if (!isEstablished && this.leaderTermAt(leader!, state.committed + 1) !== state.term)
         this.fail(`${read} before it has committed an entry of that term`);
-      if (state.confirmsReads !== true || String(asked.voters) !== String(state.voters)) return;
+      const configuration = this.configurationOf(state);
+      const hasChanged = String(this.configurationOf(asked)) !== String(configuration);
+      if (state.confirmsReads !== true || hasChanged) return;
       const hasConfirmed = (voter: number): boolean =>
         voter === id || (this.heard[id]?.[voter] ?? 0) > messageCount;
-      if (!isMajority(state.voters ?? this.initialVoters, hasConfirmed))
+      if (!isQuorum(configuration, hasConfirmed))
         this.fail(`${read}, but no majority has confirmed that since the read arrived`);
     };
+  }
+
+  private configurationOf({ voters = this.initialVoters, oldVoters }: RaftState): Configuration {
+    return oldVoters?.length ? [voters, oldVoters] : [voters];
   }
 
   private termOf(term: number): Term {
@@ -211,23 +220,27 @@ export class RaftPromises {
     this.vote(state, id, term);
     const hasVoted = (voter: number): boolean =>
       voter === id || promised.arrivedVotes[voter] === id;
-    const { voters = this.initialVoters } = state;
+    const configuration = this.configurationOf(state);
+    if (isQuorum(configuration, hasVoted)) return;
     // A new leader may change the membership at once.
-    if (isMajority(voters, hasVoted) || isMajority(before?.voters ?? [], hasVoted)) return;
+    if (before !== undefined && isQuorum(this.configurationOf(before), hasVoted)) return;
+    const counts = configuration.map((all) => `${all.filter(hasVoted).length} of ${all.length}`);
+    const votes = counts.length === 1 ? counts[0] : `${counts[0]} new and ${counts[1]} old`;
+    const hint = this.promisedTerms.length === 0 ? '. No message has stated a promise yet' : '';
     this.fail(
-      `node ${id} leads term ${term} without a majority: it has received ` +
-        `${voters.filter(hasVoted).length} of ${voters.length} votes, its own included`,
+      `node ${id} leads term ${term} without a majority: it has received ${votes} votes, ` +
+        `its own included${hint}`,
     );
   }
 
   /** Takes a state of a term's leader, which may have committed and then stepped down. */
   private followLeader(state: RaftState, before: RaftState | undefined): void {
-    const { id, term, committed, voters = this.initialVoters } = state;
+    const { id, term, committed } = state;
     const promised = this.termOf(term);
     const lastIndex = lastIndexOf(state);
     // An entry that changes the membership may be committed by either configuration.
     this.countAcks(promised, lastIndex);
-    promised.voters = voters;
+    promised.configuration = this.configurationOf(state);
     this.countAcks(promised, lastIndex);
     if (!state.isLeader || !before?.isLeader || before.term !== term) return;
     if (!this.matches(state, promised.leader!, lastIndexOf(before)))
@@ -235,7 +248,9 @@ export class RaftPromises {
     if (committed <= before.committed) return;
     this.latestCommittingTerm = Math.max(this.latestCommittingTerm, term);
     // A leader that counts itself towards the majority promises as much as a follower.
-    if (!isMajority(voters, (voter) => (promised.arrivedAcks[voter] ?? 0) >= committed))
+    if (
+      !isQuorum(promised.configuration, (voter) => (promised.arrivedAcks[voter] ?? 0) >= committed)
+    )
       promised.acks[id] = committed;
     this.events.report('commit', id);
   }
@@ -243,10 +258,14 @@ export class RaftPromises {
   /** Works out how far the leader may commit, if its own log reaches `lastIndex`. */
   private countAcks(promised: Term, lastIndex: number): void {
     const leader = promised.leader!;
-    const indexes = promised.voters
-      .map((voter) => (voter === leader.id ? lastIndex : (promised.arrivedAcks[voter] ?? 0)))
-      .sort((left, right) => right - left);
-    const [onMajority = 0, onAll = 0] = [indexes[indexes.length >> 1], indexes.at(-1)];
+    let [onMajority, onAll] = [Infinity, Infinity];
+    for (const voters of promised.configuration) {
+      const indexes = voters
+        .map((voter) => (voter === leader.id ? lastIndex : (promised.arrivedAcks[voter] ?? 0)))
+        .sort((left, right) => right - left);
+      onMajority = Math.min(onMajority, indexes[indexes.length >> 1] ?? 0);
+      onAll = Math.min(onAll, indexes.at(-1) ?? 0);
+    }
     const isOwnEntry = this.leaderTermAt(leader, onMajority) === leader.term;
     promised.isEstablished ||= isOwnEntry;
     // An entry of an earlier term is safe only if every voter has it (Raft paper, section 5.4.2).

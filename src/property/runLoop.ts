@@ -12,6 +12,7 @@ import { sleepRealTime, settled, whenSettled, turnOfEventLoop } from './settled'
 import { current } from './simulation';
 import type { StoreEnvironment } from './storeEnvironment';
 import { TestMistake } from './testMistake';
+import { asyncWorkHook, runStoreCode } from './asyncWork';
 
 /** Real time to wait in order to detect a store that is waiting for real I/O. */
 const REAL_IO_WAIT_MS = 30;
@@ -30,6 +31,7 @@ export type OnLongRun = (virtualMs: number) => void;
 interface LoopOptions {
   readonly onLongRun?: OnLongRun | undefined;
   readonly eventsMax: number;
+  readonly detectsPromises: boolean;
   readonly evidence: RunEvidence;
   /** Checks the idle store, and returns whether the run has failed. */
   readonly observe: () => boolean;
@@ -51,11 +53,13 @@ export class RunLoop {
   enter(): void {
     this.realTimersBefore = countRealTimers();
     current.simulation = this.world.globals;
+    if (this.options.detectsPromises && !this.world.hasPromises) asyncWorkHook.enable();
   }
 
   /** Restores the real behaviour of the globals. */
   leave(): void {
     current.simulation = undefined;
+    asyncWorkHook.disable();
     this.checkRealTimers();
   }
 
@@ -134,7 +138,7 @@ export class RunLoop {
   /** Runs code of the store, whose errors fail the run. */
   private guarded<T>(run: (argument: T) => void, argument: T): void {
     try {
-      run(argument);
+      runStoreCode(this.world, run, argument);
     } catch (error) {
       if (error instanceof TestMistake) throw error;
       this.options.fail(`the store failed with ${errorText(error)}`);

@@ -76,6 +76,8 @@ export interface PlanRunOptions<Store> {
   readonly tracksLeaders: boolean;
   readonly onLongRun?: OnLongRun | undefined;
   readonly links: LinkOrder;
+  /** Whether the store may be synchronous or async. */
+  readonly detectsPromises: boolean;
   /** Coverage shared by all runs of the property. */
   readonly evidence: RunEvidence;
 }
@@ -138,18 +140,16 @@ class PlanRun<Store> {
     private readonly plan: Plan,
     private readonly trace: RunTrace,
   ) {
-    const { links, vocabulary, invariants, evidence, timeoutMs, eventsMax } = options;
+    const { links, vocabulary, invariants, evidence, timeoutMs } = options;
     const { seed, jitterMs } = plan;
     this.attempts = attemptsFor(options.progress, plan);
-    const world = new StoreEnvironment({ trace, seed, jitterMs, links, timeoutMs });
+    const mayDuplicate = plan.cluster?.links !== 'ordered';
+    const world = new StoreEnvironment({ trace, seed, jitterMs, links, mayDuplicate, timeoutMs });
     this.world = world;
     world.events.tracksLeaders = options.tracksLeaders;
-    const observe = (): boolean => this.observe();
     this.loop = new RunLoop(world, {
-      eventsMax,
-      evidence,
-      observe,
-      onLongRun: options.onLongRun,
+      ...options,
+      observe: () => this.observe(),
       fail: (text) => this.fail(text),
     });
     this.clients = new PlanClients(plan, vocabulary, () => world.time.now);
@@ -295,6 +295,8 @@ class PlanRun<Store> {
     const { world, options } = this;
     const { fault } = planned;
     const { store, members } = this.target!;
+    // A drawn cluster may be too small to have a minority.
+    if (this.plan.cluster && members.length < 3 && options.faults.isOutage(fault)) return;
     const onFired = (): void => options.evidence.fired(fault);
     const strike = options.faults.prepareInjection(planned, world, members, store(), onFired);
     const { heal, text, outage } = strike;
@@ -411,6 +413,7 @@ class PlanRun<Store> {
 
   /** Checks the invariants, and returns whether the run has failed. */
   private observe(): boolean {
+    this.world.raft?.onIdle();
     if (this.world.defect !== undefined) this.fail(this.world.defect);
     if (this.target !== undefined && !this.monitor.isIdle && this.violation === undefined) {
       const violation = this.monitor.checkAlways(this.target.store());

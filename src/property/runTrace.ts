@@ -9,6 +9,8 @@ export interface SimulatedMessage {
   readonly type?: string;
   /** The content of the message, which only a traced run keeps. */
   readonly body?: string | undefined;
+  /** What a short trace shows in place of a long body. */
+  readonly summary?: string | undefined;
   /** The sending and the receiving member. A client's message has only one of the two. */
   readonly from?: number;
   readonly to?: number;

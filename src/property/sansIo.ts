@@ -6,20 +6,23 @@
  * duplicated and reordered messages, partitions, crashes, pauses and clock faults.
  */
 
-import { valueText } from '../history';
 import { noteRejection } from './clients';
-import { startMembers } from './inProcess';
+import { startMembers, type Configured } from './inProcess';
 import type { RunView } from './invariants';
 import type { Member } from './members';
 import type { Self } from './memberViews';
-import { errorText } from './methods';
-import type { PlannedOperation } from './plan';
+import { errorText, isPromise } from './methods';
+import type { Plan, PlannedOperation } from './plan';
 import { changeText, type MemberChange } from './operator';
 import { NodeRequests, type NodeAnswer } from './nodeRequests';
-import { RaftNodes, type RaftOptions } from './raftNodes';
+import { RaftNodes, type RaftOptions, type RaftSetup } from './raftNodes';
 import type { PendingRequest, StoreUnderTest, StartStore } from './runPlan';
 import type { OperationResponse, Request, ModelOperations } from './vocabulary';
 import type { StoreEnvironment } from './storeEnvironment';
+import type { Drawable } from './arbitrary';
+import { runStoreCode } from './asyncWork';
+import { labelOf, summaryOf, typeOf } from './messageText';
+import { TestMistake } from './testMistake';
 
 /** The output of a node. The state is saved first; then messages and responses are sent. */
 export interface Output<Message, Saved> {
@@ -43,6 +46,22 @@ export interface SansIoNode<Message, Saved> {
   reconfigure?(change: MemberChange, id: number): Output<Message, Saved> | undefined;
 }
 
+type Returned<Message, Saved> =
+  | Output<Message, Saved>
+  | void
+  | Promise<Output<Message, Saved> | void>;
+
+/** A `SansIoNode` whose methods may be async, or leave their output to `emit`. */
+export interface AsyncNode<Message, Saved> {
+  step(message: Message, from: number): Returned<Message, Saved>;
+  tick(): Returned<Message, Saved>;
+  request(request: Request, id: number): Returned<Message, Saved>;
+  reconfigure?(change: MemberChange, id: number): Returned<Message, Saved>;
+}
+
+/** Hands over output at any time, such as from a library's callback. */
+export type Emit<Message, Saved> = (output: Output<Message, Saved>) => void;
+
 export interface NodeStart<Saved> {
   readonly id: number;
   readonly peers: readonly number[];
@@ -58,32 +77,38 @@ export interface NodeStart<Saved> {
   readonly mark: (name: string) => void;
 }
 
-export interface NodesOptions<Message, Saved, Node extends SansIoNode<Message, Saved>> {
-  readonly count: number;
+export interface NodesOptions<
+  Message,
+  Saved,
+  Node extends AsyncNode<Message, Saved>,
+  Settings = unknown,
+> {
+  readonly count: Drawable<number>;
   /** Number of extra nodes that may join. If set, membership changes while clients run. */
   readonly spares?: number;
-  readonly start: (start: NodeStart<Saved>) => Node;
+  readonly start: (
+    start: NodeStart<Saved> & Configured<Settings> & { readonly emit: Emit<Message, Saved> },
+  ) => Node;
   /** Virtual time between two ticks. Default 1, which equals the latency of a message. */
   readonly tickMs?: number;
-  /** Describes a message briefly for the failure trace. Default: its `type`, or its JSON. */
+  /** Describes a message briefly for the failure trace. Default: its `type` and fields. */
   readonly describe?: (message: Message) => string;
-  /** Checks Raft's invariants and promises, and adds the plans and faults that test them. */
+  /** The same as the option `raft` of the test. */
   readonly raft?: RaftOptions<Message, Node>;
 }
 
 export type RunningNodes<Node> = readonly Node[];
 
-export function startNodes<Message, Saved, Node extends SansIoNode<Message, Saved>>(
-  options: NodesOptions<Message, Saved, Node>,
+export function startNodes<Message, Saved, Node extends AsyncNode<Message, Saved>>(
+  options: NodesOptions<Message, Saved, Node, object>,
   vocabulary: ModelOperations,
-  checksReads: boolean,
+  raft: RaftSetup | undefined,
 ): StartStore<RunningNodes<Node>> {
   let runs = 0;
-  return (world, { seed }, run) => {
+  return (world, plan, run) => {
     const guard = runs++ < FROZEN_RUNS || world.trace.isRecording ? deepFreeze : unguarded;
-    const raft =
-      options.raft && new RaftNodes(options.raft, { ...options, checksReads }, world, run);
-    const cluster = new NodeCluster(options, vocabulary, world, seed, guard, run.mark, raft);
+    const create = () => new NodeCluster(options, vocabulary, world, plan, guard, run, raft);
+    const cluster = runStoreCode(world, create, undefined);
     return () => cluster.subject;
   };
 }
@@ -103,30 +128,32 @@ const DESCRIPTION_LENGTH_MAX = 60;
 /** Matches the errors thrown when frozen data is mutated. */
 const FROZEN_DATA_ERROR = /not extensible|read only property|Cannot delete property/;
 
-class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
+class NodeCluster<Message, Saved, Node extends AsyncNode<Message, Saved>> {
   readonly subject: StoreUnderTest<RunningNodes<Node>>;
-  private readonly all: readonly Member<Node>[];
+  private readonly all: Member<Node>[] = [];
   private readonly voters: readonly number[];
   /** The last saved state of each node. */
   private readonly saved: (Saved | undefined)[] = [];
   private upCache: { readonly restarts: number; readonly nodes: readonly Node[] } | undefined;
   private restartsSeen = -1;
   private readonly requests: NodeRequests<Node>;
+  private readonly reads = new Map<number, { readonly node: number; readonly serve: () => void }>();
 
   constructor(
-    private readonly options: NodesOptions<Message, Saved, Node>,
+    private readonly options: NodesOptions<Message, Saved, Node, object>,
     private readonly vocabulary: ModelOperations,
     private readonly world: StoreEnvironment,
-    seed: number,
+    private readonly plan: Plan,
     private readonly guarded: Guard,
-    private readonly mark: RunView['mark'],
-    private readonly raft: RaftNodes<Message, Node> | undefined,
+    private readonly run: RunView,
+    private readonly raft: RaftSetup | undefined,
   ) {
-    const { count, spares = 0 } = options;
+    const count = plan.cluster?.count ?? (options.count as number);
     world.memberNoun = 'node';
+    world.raft = raft && new RaftNodes(raft, count, this.all, world, run);
     this.voters = Array.from({ length: count }, (_, id) => id);
-    this.all = startMembers(count + spares, (self, member) => this.boot(self, member), world, seed);
-    this.requests = new NodeRequests(world, this.all, (member, run) => this.act(member, run));
+    startMembers(count + (options.spares ?? 0), this.boot.bind(this), world, plan.seed, this.all);
+    this.requests = new NodeRequests(world, this.all);
     if (this.all[0]!.current.reconfigure !== undefined) {
       world.operator = { voters: count, request: (change, node) => this.reconfigure(change, node) };
     }
@@ -166,44 +193,81 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
       saved: this.saved[id],
       random: () => self.random(),
       note: (text) => self.note(text),
-      mark: this.mark,
+      mark: this.run.mark,
+      settings: { ...this.plan.cluster?.settings },
+      emit: this.emitterOf(member, true),
     });
-    this.raft?.promises.started(id);
-    this.raft?.observe(id, node);
-    const tick = (): Output<Message, Saved> | undefined => node.tick();
+    if (isPromise(node)) {
+      const advice = 'return the node at once, and let its methods await its start';
+      throw new TestMistake(`"nodes.start" returned a promise: ${advice}`);
+    }
+    const tick = (): Returned<Message, Saved> => node.tick();
     member.every(this.options.tickMs ?? 1, () => this.act(member, tick));
     return node;
   }
 
-  /** Runs a node's code. An error that it throws is a failure, shrunk and reported as usual. */
-  private act(
-    member: Member<Node>,
-    run: () => Output<Message, Saved> | undefined,
-  ): Output<Message, Saved> | undefined {
-    let output: Output<Message, Saved> | undefined;
+  /** Output is checked and may cause a crash, so it waits until the node is idle. */
+  private emitterOf(member: Member<Node>, isReaction: boolean): Emit<Message, Saved> {
+    const { world } = this;
+    const { incarnation } = member;
+    return (output) => {
+      world.hasPromises = true;
+      world.whenIdle(member.bound(() => this.applyOutput(member, output, isReaction), incarnation));
+    };
+  }
+
+  /** Runs a node's code. `isReaction` says that the node handles a message. */
+  private act(member: Member<Node>, run: () => Returned<Message, Saved>, isReaction = false): void {
+    let output: Returned<Message, Saved>;
     try {
       output = run();
     } catch (error) {
-      const text = errorText(error);
-      const hint = FROZEN_DATA_ERROR.test(text)
-        ? ' (a node must not mutate data that it saved or sent: return a copy)'
-        : '';
-      this.world.defect ??= `node ${member.id} failed with ${text}${hint}`;
-      return undefined;
+      return this.fail(member, error);
     }
-    this.applyOutput(member, output);
-    return output;
+    if (output === undefined) return;
+    if (isPromise(output)) {
+      const emit = this.emitterOf(member, isReaction);
+      output.then(
+        (later) => later && emit(later),
+        (error: unknown) => this.fail(member, error),
+      );
+    } else if (this.world.hasPromises) {
+      this.emitterOf(member, isReaction)(output);
+    } else {
+      this.applyOutput(member, output, isReaction);
+    }
   }
 
-  private applyOutput(member: Member<Node>, output: Output<Message, Saved> | undefined): void {
-    if (output === undefined) return;
+  /** An error of a node is a failure, which is shrunk and reported as usual. */
+  private fail({ id }: Member<Node>, error: unknown): void {
+    const text = errorText(error);
+    const hint = FROZEN_DATA_ERROR.test(text)
+      ? ' (a node must not mutate data that it saved or sent: return a copy)'
+      : '';
+    this.world.defect ??= `node ${id} failed with ${text}${hint}`;
+  }
+
+  private applyOutput(
+    member: Member<Node>,
+    output: Output<Message, Saved>,
+    isReaction: boolean,
+  ): void {
+    const { world } = this;
     const { saved, messages, answers } = output;
-    this.raft?.observe(member.id, member.current, answers);
+    world.raft?.observe(member.id);
+    for (const answer of answers ?? []) {
+      const read = this.reads.get(answer.id);
+      this.reads.delete(answer.id);
+      if (read?.node === member.id && !('refused' in answer)) read.serve();
+    }
     if (saved !== undefined) this.saved[member.id] = this.guarded(saved);
     for (const { to, message } of messages ?? []) this.send(member, to, message);
     for (const answer of answers ?? []) this.requests.answer(member, answer);
     if (!messages?.length && !answers?.length) return;
-    member.hasSent(this.world.trace.isRecording ? this.sentText(output) : '');
+    member.hasSent(world.trace.isRecording ? this.sentText(output) : '');
+    const isWatched = isReaction && world.leaders.hasWatchers;
+    if (isWatched && messages?.some(({ to }) => to !== messages[0]!.to) === true)
+      world.leaders.reportSign(member.id, 'broadcast');
   }
 
   private sentText({ messages = [] }: Output<Message, Saved>): string {
@@ -217,23 +281,17 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
       throw new RangeError(`node ${from.id} sends to ${to}, but ids end at ${this.all.length - 1}`);
     }
     const sent = this.guarded(message);
-    const label = this.world.trace.isRecording ? this.describeMessage(sent) : '';
-    const promise = this.options.raft?.promiseOf(sent);
-    const onArrival = this.raft?.promises.sent(from.id, to, promise);
-    const type = typeOf(sent) ?? promise?.type ?? 'message';
-    this.world.send({ label, type, from: from.id, to, isOrphaned: () => !receiver.isUp }, () => {
+    const { isRecording } = this.world.trace;
+    const label = isRecording ? this.describeMessage(sent) : '';
+    const body = isRecording && this.options.describe === undefined ? summaryOf(sent) : undefined;
+    const onArrival = this.world.raft?.sent(from.id, to, sent);
+    const type = typeOf(sent) ?? this.raft?.rules.promiseOf(sent)?.type ?? 'message';
+    const isOrphaned = (): boolean => !receiver.isUp;
+    this.world.send({ label, body, type, from: from.id, to, isOrphaned }, () => {
       if (!receiver.isUp) return;
       onArrival?.();
-      receiver.bound(() => this.deliver(receiver, sent, from.id))();
+      receiver.bound(() => this.act(receiver, () => receiver.current.step(sent, from.id), true))();
     });
-  }
-
-  private deliver(member: Member<Node>, message: Message, from: number): void {
-    const messages = this.act(member, () => member.current.step(message, from))?.messages;
-    const { leaders } = this.world;
-    if (leaders.hasWatchers && messages?.some(({ to }) => to !== messages[0]!.to) === true) {
-      leaders.reportSign(member.id, 'broadcast');
-    }
   }
 
   private sendRequest(
@@ -246,8 +304,9 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
       first: node,
       isOpen: () => pending.isOpen,
       submit: (member, id) => {
-        this.raft?.requested(member.id, pending.request, id);
-        return member.current.request(pending.request, id);
+        const serve = this.world.raft?.requested(member.id, pending.request.f);
+        if (serve !== undefined) this.reads.set(id, { node: member.id, serve });
+        this.act(member, () => member.current.request(pending.request, id));
       },
       onResponse: (value) => onResponse(this.vocabulary.answer(pending.request, value)),
       onRefused: (from, reason) => noteRejection(pending, from, reason),
@@ -264,7 +323,7 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
       sender: `the operator (${changeText(change)})`,
       first: node ?? 0,
       isOpen: () => node === undefined && world.time.now < deadline,
-      submit: ({ current }, id) => current.reconfigure!(change, id),
+      submit: (member, id) => this.act(member, () => member.current.reconfigure!(change, id)),
       onResponse: () => log('done'),
       onIndeterminate: log,
     });
@@ -273,13 +332,8 @@ class NodeCluster<Message, Saved, Node extends SansIoNode<Message, Saved>> {
   private describeMessage(message: Message): string {
     const { describe } = this.options;
     if (describe !== undefined) return describe(message);
-    return typeOf(message) ?? valueText(message).slice(0, DESCRIPTION_LENGTH_MAX);
+    return labelOf(message).slice(0, DESCRIPTION_LENGTH_MAX);
   }
-}
-
-function typeOf(message: unknown): string | undefined {
-  const type = (message as { readonly type?: unknown } | undefined)?.type;
-  return typeof type === 'string' ? type : undefined;
 }
 
 /**

@@ -14,6 +14,7 @@ import { firstRandomNumber, randomNumbers } from './randomNumbers';
 import type { Delivery, RunTrace, SimulatedMessage, TraceStep } from './runTrace';
 import type { SimulatedGlobals } from './simulation';
 import { VirtualTime, type TimedEvent } from './virtualTime';
+import type { RaftObserver } from './memberViews';
 
 /** A planned operation or fault, with the number of messages that it has caused so far. */
 export interface CausingStep {
@@ -45,6 +46,7 @@ interface ArmedFault extends MessageEffect {
 
 /** The member whose code is currently running, and whose clock that code sees. */
 export interface ActiveMember {
+  readonly id: number;
   /** Changes at each start and crash of the member. */
   readonly incarnation: number;
   /** Returns the member's wall time, which may jump. */
@@ -73,6 +75,8 @@ export interface WorldOptions {
   readonly seed: number;
   readonly jitterMs: number;
   readonly links: LinkOrder;
+  /** Whether a fault can deliver a message twice. Default true. */
+  readonly mayDuplicate?: boolean;
   /** The timeout of a client operation. */
   readonly timeoutMs: number;
 }
@@ -109,6 +113,8 @@ export class StoreEnvironment {
   readonly filters = new Set<MessageFilter>();
   /** Sends membership changes; set only if the store supports them. */
   operator: Operator | undefined;
+  /** Checks Raft's rules; set only if the test has the option `raft`. */
+  raft: RaftObserver | undefined;
   /** The replacements for the global clock, timers and `Math.random`. */
   readonly globals: SimulatedGlobals;
   readonly timeoutMs: number;
@@ -116,6 +122,7 @@ export class StoreEnvironment {
   jitterMs: number;
   private cause: CausingStep = { held: [], client: 0, sent: 0, calledMembers: 0 };
   private readonly immediates: (() => void)[] = [];
+  private readonly idleTasks: (() => void)[] = [];
   private immediatesInARow = 0;
   private readonly armed: ArmedFault[] = [];
   private readonly partitions: Cut[] = [];
@@ -194,9 +201,16 @@ export class StoreEnvironment {
     run();
   };
 
-  /** Removes and returns the next `setImmediate` callback. They all run before the next event. */
+  /** Removes and returns the next immediate or idle task. They all run before the next event. */
   nextImmediate(): (() => void) | undefined {
-    return this.immediates.length === 0 ? undefined : this.immediates.shift();
+    if (this.immediates.length > 0) return this.immediates.shift();
+    return this.idleTasks.length === 0 ? undefined : this.idleTasks.shift();
+  }
+
+  /** Runs a task within the current event, once its promises and immediates are done. */
+  whenIdle(task: () => void): void {
+    if (this.hasPromises) this.idleTasks.push(task);
+    else task();
   }
 
   /**
@@ -234,7 +248,9 @@ export class StoreEnvironment {
       this.logDelivery(message, origin, 'lost', 'is lost');
     } else {
       this.transmit(message, origin, held + (armed.fault === 'late' ? armed.ms : 0), deliver);
-      if (armed.fault === 'doubled' && message.isNeverDuplicated !== true)
+      const mayDuplicate =
+        message.isNeverDuplicated !== true && this.options.mayDuplicate !== false;
+      if (armed.fault === 'doubled' && mayDuplicate)
         this.after(armed.ms, () => this.transmit(message, origin, held, deliver));
     }
   }

@@ -34,8 +34,9 @@ function formatterOf(
   const round = (ms: number): string => String(Math.round(ms * 100) / 100);
   const width = steps.reduce((most, { ms }) => Math.max(most, round(ms).length), 1);
   return ({ ms, text, delivery }) => {
-    const body = delivery?.message.body;
-    const shown = body === undefined ? '' : ` ${shortened(body, bodyLengthMax)}`;
+    const { body = '', summary = body } = delivery?.message ?? {};
+    const content = body.length > bodyLengthMax ? shortened(summary, bodyLengthMax) : body;
+    const shown = content === '' ? '' : ` ${content}`;
     return `  ${round(ms).padStart(width)} ms  ${text}${shown}`;
   };
 }

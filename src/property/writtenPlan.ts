@@ -42,7 +42,8 @@ export function completePlan(
     requireFields(step, ['f', 'node', 'on', 'after', ...Object.keys(operationDefaults)]);
   for (const step of plan.faults)
     requireFields(step, ['fault', 'on', 'after', ...Object.keys(faultDefaults)]);
-  requireFields(plan, ['operations', ...Object.keys(planDefaults)]);
+  requireFields(plan, ['operations', 'cluster', ...Object.keys(planDefaults)]);
+  requireFields(plan.cluster ?? {}, ['count', 'links', 'settings']);
   return plan;
 }
 
@@ -75,7 +76,8 @@ export function planToJson(plan: Plan): string | undefined {
       name in defaults && JSON.stringify(value) === JSON.stringify(defaults[name]);
     return Object.fromEntries(Object.entries(fields).filter((entry) => !isDefault(entry)));
   };
-  const { operations, faults } = plan;
+  const { operations, faults, cluster = {} } = plan;
+  if (!isPlainData([operations, faults, cluster])) return undefined;
   const written = withoutDefaults(
     {
       ...plan,
@@ -84,8 +86,7 @@ export function planToJson(plan: Plan): string | undefined {
     },
     planDefaults,
   );
-  const text = JSON.stringify(written);
-  return isPlainData([operations, faults]) ? text : undefined;
+  return JSON.stringify(written);
 }
 
 /** Whether JSON can represent the value. Arbitraries may generate dates, Infinity and so on. */

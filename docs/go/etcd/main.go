@@ -1,5 +1,6 @@
 // A Maelstrom lin-kv node on etcd-io/raft. Writes go through the log, and reads use ReadIndex.
 // PRE_VOTE=1 turns on PreVote and CheckQuorum, as etcd does.
+// MESSAGE_BYTES and INFLIGHT limit the appends. They are small, so that a catch-up takes several steps.
 package main
 
 import (
@@ -66,8 +67,8 @@ func start(names []string) *node {
 		ElectionTick:              10,
 		HeartbeatTick:             3,
 		Storage:                   n.storage,
-		MaxSizePerMsg:             64, // Small, so that a follower catches up in several steps.
-		MaxInflightMsgs:           16,
+		MaxSizePerMsg:             uint64(Setting("MESSAGE_BYTES", 64)),
+		MaxInflightMsgs:           Setting("INFLIGHT", 16),
 		DisableProposalForwarding: true,
 		PreVote:                   os.Getenv("PRE_VOTE") == "1",
 		CheckQuorum:               os.Getenv("PRE_VOTE") == "1",

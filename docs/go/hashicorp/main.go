@@ -1,13 +1,10 @@
 // A Maelstrom lin-kv node on hashicorp/raft. Reads and writes go through the log.
-// TRAILING_LOGS sets how many entries the log keeps after a snapshot.
+// TRAILING_LOGS sets how many entries the log keeps after a snapshot, and BATCH how many an append has.
 // FAST_HEARTBEATS=1 handles heartbeats beside the main goroutine, which races with elections.
 package main
 
 import (
-	"cmp"
 	"io"
-	"os"
-	"strconv"
 	"time"
 
 	. "example.com/nodes/linkv"
@@ -35,7 +32,8 @@ func start(names []string, network *transport) *raft.Raft {
 	config.Logger = hclog.New(&hclog.LoggerOptions{DisableTime: true})
 	config.CommitTimeout = 500 * time.Millisecond // Fewer idle messages make plans cheaper.
 	// A plan has a dozen entries, so with the default of 10,240 no snapshot would ever be sent.
-	config.TrailingLogs = Must(strconv.ParseUint(cmp.Or(os.Getenv("TRAILING_LOGS"), "1"), 10, 64))
+	config.TrailingLogs = uint64(Setting("TRAILING_LOGS", 1))
+	config.MaxAppendEntries = Setting("BATCH", config.MaxAppendEntries)
 	logs := openStore()
 	snapshots := Must(raft.NewFileSnapshotStoreWithLogger(Self, 2, config.Logger))
 	if Must(logs.LastIndex()) == 0 && len(Must(snapshots.List())) == 0 {

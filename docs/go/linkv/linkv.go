@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"strconv"
 )
 
 // Maelstrom's error codes.
@@ -147,4 +148,12 @@ func OpenJournal[Record any](apply func(Record)) func(Record) {
 		Check(file.Sync())
 		apply(record)
 	}
+}
+
+// Setting returns a number from the environment, where a plan puts what it has drawn.
+func Setting(name string, fallback int) int {
+	if text := os.Getenv(name); text != "" {
+		return Must(strconv.Atoi(text))
+	}
+	return fallback
 }

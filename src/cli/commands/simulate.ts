@@ -42,14 +42,14 @@ const helpSections = [
   runExitCodes,
 ];
 
-const nodeOnly = ['env', 'faults', 'checks', 'disk', 'plan'];
+const nodeOnly = ['env', 'vary', 'links', 'faults', 'checks', 'disk', 'plan'];
 const referenceOnly = ['rate', 'requireMarks', 'exhaustive'];
 
 const optionGroups = {
   'Common options':
     '--seeds --minutes --seed --from --shard --workers --members --node --out --json',
   Simulation: '--rate --shrink-seconds --require-marks --exhaustive',
-  'Go nodes': '--env --faults --checks --disk',
+  'Go nodes': '--env --vary --links --faults --checks --disk',
 };
 
 const simulateFlags = {
@@ -72,6 +72,8 @@ export function simulateCommand(): Command {
     const misplaced = (node === undefined ? nodeOnly : referenceOnly).find((f) => f in flags);
     const flag = command.options.find((option) => option.attributeName() === misplaced)?.long;
     if (flag) throw new UsageError(`${flag} ${node ? 'does not apply to' : 'needs'} --node`);
+    if (node === undefined && flags.members?.[1] !== undefined)
+      throw new UsageError('a list of sizes in --members needs --node');
     const { exhaustive: worldsMax } = flags;
     if (node !== undefined) process.exitCode = await simulateNode(node, flags);
     else process.exitCode = worldsMax === undefined ? await sweep(flags) : search(worldsMax, flags);
@@ -81,7 +83,8 @@ export function simulateCommand(): Command {
 /** Limits for the exhaustive search: two elections, two writes, one lost message, one crash. */
 const eventBudget = { campaigns: 2, proposals: 2, losses: 1, doublings: 0, crashes: 1 };
 
-function search(worldsMax: number, { members = 3, json }: SimulateFlags): number {
+function search(worldsMax: number, { members: sizes, json }: SimulateFlags): number {
+  const members = sizes?.[0] ?? 3;
   const startMs = performance.now();
   const result = searchScope({ members, budget: eventBudget, worldsMax });
   const ms = Math.round(performance.now() - startMs);
@@ -104,7 +107,8 @@ function search(worldsMax: number, { members = 3, json }: SimulateFlags): number
 async function sweep(flags: SimulateFlags): Promise<number> {
   using task = startTask();
   const { progress, signal } = task;
-  const { members, rate } = flags;
+  const { rate } = flags;
+  const members = flags.members?.[0];
   const failures: { readonly record: SeedRecord; readonly plan: SimPlan }[] = [];
   const goal = seedOptionsOf(flags);
   const startMs = performance.now();

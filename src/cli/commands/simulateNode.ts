@@ -13,14 +13,13 @@ import {
   crashes,
   decisionsOf,
   PLANS_DEFAULT,
-  prepareNode,
   type Steering,
 } from '../../property/go/checkGoNode';
 import { checkNames } from '../../property/go/checks';
 import { TestMistake } from '../../property/testMistake';
 import { exitCodeOf, exitCodes } from '../../runtime/command/exitCodes';
 import { startTask, type Task } from '../../runtime/command/interrupt';
-import { UsageError } from '../../runtime/command/usageError';
+import { orUsageError, UsageError } from '../../runtime/command/usageError';
 import { positiveInteger, atMost, parseShard } from '../numbers';
 import { duration } from '../units';
 import type { Flags, OptionsOf } from '../flags';
@@ -28,10 +27,18 @@ import { credentialsIn } from '../../basics/credentials';
 import { withoutSecrets } from '../../runtime/secrets';
 import { entryOf } from '../secretOptions';
 import { sweepOnThreads, type SweepSetup } from '../goNodes/nodeSweep';
+import { prepareNode } from '../../property/go/drawnNodes';
+import { linkOrders, oneOf } from '../../property/drawnCluster';
+import type { Plan, PlannedCluster, ValueArbitrary } from '../../property';
 
 export const SEEDS_DEFAULT = 100;
 /** The largest cluster to simulate: more than real clusters have. Cost grows quadratically. */
 const MEMBERS_MAX = 31;
+
+const collect = (word: string, earlier: readonly string[] = []): readonly string[] => [
+  ...earlier,
+  word,
+];
 
 /** The flags of `simulate` that apply to a Go node. */
 export const nodeFlags = {
@@ -46,8 +53,12 @@ export const nodeFlags = {
     parse: duration('minutes'),
   },
   '--members <n>': {
-    help: 'cluster size (default: chosen by the seed)',
-    parse: atMost(MEMBERS_MAX),
+    help: 'cluster size (default: chosen by the seed; 3 with --node, which also takes 3,4,5)',
+    parse: (list: string): readonly number[] => list.split(',').map(atMost(MEMBERS_MAX)),
+  },
+  '--links <order>': {
+    help: 'order of messages; with "both", each plan draws one (default: unordered)',
+    choices: [...linkOrders, 'both'] as const,
   },
   '--shrink-seconds <time>': {
     help: 'time for shrinking a failure',
@@ -66,9 +77,10 @@ export const nodeFlags = {
   '--workers <n>': { help: 'number of threads (default: one per CPU)', parse: positiveInteger },
   '--plan <file>': {},
   '--json': 'print one JSON record per seed, then a summary',
-  '--env <name=value...>': {
-    help: 'environment variables of the node',
-    parse: (word: string, earlier: readonly string[] = []): readonly string[] => [...earlier, word],
+  '--env <name=value...>': { help: 'environment variables of the node', parse: collect },
+  '--vary <name=list...>': {
+    help: 'variables of which each plan draws one value, as in BATCH=1,8',
+    parse: collect,
   },
 } satisfies Flags;
 
@@ -88,7 +100,23 @@ function switchesOf(list: string | undefined): Record<string, boolean> {
   );
 }
 
-function optionsOf({ members = 3, env = [], ...flags }: NodeFlags): GoNodeOptions {
+function variedEntryOf(word: string): readonly [string, ValueArbitrary<string>] {
+  if (!/^\w+=/.test(word)) throw new UsageError('--vary needs NAME=VALUE,VALUE');
+  const [name, list] = entryOf(word);
+  if (credentialsIn(word).length > 0)
+    throw new UsageError(`a plan stores the values of --vary, so set ${name} with --env`);
+  return [name, oneOf(list.split(','))];
+}
+
+/** A replay measures the cluster of its plan, since the node may not start without its settings. */
+function clusterOf(plan: string | undefined): PlannedCluster {
+  return orUsageError('the plan', () => (JSON.parse(plan ?? '{}') as Plan).cluster ?? {});
+}
+
+function optionsOf(flags: NodeFlags): GoNodeOptions {
+  const path = flags.plan && readPlan(flags.plan);
+  const { count = 3, settings } = clusterOf(path);
+  const { members = [count], links, env = [], vary = [] } = flags;
   const seed = Number(flags.seed ?? flags.from);
   if (!Number.isInteger(seed)) throw new UsageError('with --node, --seed must be an integer');
   if (!env.every((word) => /^\w+=/.test(word) || process.env[word] !== undefined))
@@ -98,14 +126,20 @@ function optionsOf({ members = 3, env = [], ...flags }: NodeFlags): GoNodeOption
     throw new UsageError(`this shard has none of the ${counted(numRuns, 'plan')}: raise --seeds`);
   return {
     seed,
-    count: members,
-    env: Object.fromEntries(env.map(entryOf)),
+    count: members.length === 1 ? members[0]! : oneOf(members.toSorted((a, b) => a - b)),
+    // Even a single order is drawn, so that the plan of a failure holds it.
+    ...(links && { links: oneOf(links === 'both' ? linkOrders : [links]) }),
+    env: {
+      ...Object.fromEntries(env.map(entryOf)),
+      ...Object.fromEntries(vary.map(variedEntryOf)),
+      ...settings,
+    },
     faults: switchesOf(flags.faults),
     checks: switchesOf(flags.checks),
     disk: flags.disk ?? 'journal',
     numRuns,
     timeLimitMs: flags.minutes && flags.minutes * 60_000,
-    path: flags.plan && readPlan(flags.plan),
+    path,
   };
 }
 
@@ -121,7 +155,8 @@ function save(failure: PropertyFailure, folder: string, flags: NodeFlags): strin
   writeFileSync(plan, `${JSON.stringify(failure.plan)}\n`);
   writeFileSync(trace, `${withoutSecrets(failure.foldedStory)}\n`);
   const words = ['--node', flags.node!, ...(flags.env ?? []).flatMap(shownVariable)];
-  for (const name of ['members', 'checks', 'disk'] as const)
+  if (flags.members?.length === 1) words.push('--members', String(flags.members));
+  for (const name of ['checks', 'disk'] as const)
     if (flags[name] !== undefined) words.push(`--${name}`, String(flags[name]));
   const replay = `crucible replay ${[plan, ...words].map(shellWord).join(' ')}`;
   const summary = withoutSecrets(failure.summary);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Shard } from '../../basics/shard';
 import type { GoNodeOptions, Plan } from '../../property';
 import type { Sweep, SweptRun } from '../../property/cases';
-import type { MeasuredNode } from '../../property/go/checkGoNode';
+import type { MeasuredNode } from '../../property/go/drawnNodes';
 import { TestMistake } from '../../property/testMistake';
 import { enlargeThreadHeaps } from '../../runtime/heapRoom';
 import { resultsOnThreads } from '../../runtime/jobThreads';
@@ -49,7 +49,9 @@ export function sweepOnThreads(setup: SweepSetup, control: SweepControl): Sweep 
   }
   return async function* (planAt) {
     const longPlan = new Float64Array(new SharedArrayBuffer(2 * Float64Array.BYTES_PER_ELEMENT));
-    const workerData: PlanWorkerData = { ...setup, longPlan };
+    // Arbitraries cannot cross threads. The node and each plan hold what was chosen for these.
+    const { count: _count, env: _env, links: _links, ...fixed } = setup.options;
+    const workerData: PlanWorkerData = { ...setup, options: fixed, longPlan };
     const options = { threads, module: join(__dirname, 'planWorker'), workerData, signal };
     const timer = setInterval(() => {
       if (longPlan[1]! > 0) control.onLongPlan(longPlan[0]!, longPlan[1]!);

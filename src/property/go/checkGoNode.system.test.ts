@@ -4,12 +4,13 @@ import { join } from 'node:path';
 
 import { checkGoNode, type GoNodeOptions, type PropertyFailure } from '..';
 import { propertyFailureOf } from '../testing';
-import { caveatsOf, checkMeasuredNode, decisionsOf, type MeasuredNode } from './checkGoNode';
+import { caveatsOf, checkMeasuredNode, decisionsOf } from './checkGoNode';
 import { checksOf } from './checks';
 import { measureNode } from './profile';
 import { loadProgram } from './program';
 import type { GoProgram } from './runtime';
 import { buildGo, describeWithGo, PRIMARY } from './testing/goTools';
+import type { MeasuredNode } from './drawnNodes';
 
 jest.setTimeout(600_000);
 
@@ -21,7 +22,8 @@ describeWithGo('a Go node', (scratch) => {
   });
   /** The node has no replication, so most tests turn the failover check off. */
   const measure = async (mode: string, options: GoNodeOptions = {}): Promise<MeasuredNode> => {
-    const { count = 3, disk = 'journal' } = options;
+    const { disk = 'journal' } = options;
+    const count = typeof options.count === 'number' ? options.count : 3;
     const checks = checksOf({ failover: false, ...options.checks });
     const setup = { program, count, environment: [`MODE=${mode}`], checks, disk };
     return { ...setup, profile: await measureNode(setup) };

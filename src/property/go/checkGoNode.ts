@@ -4,7 +4,6 @@ import fc from 'fast-check';
 
 import { register } from '../../../models';
 import { counted } from '../../basics/words';
-import { diskModels } from '../../disk/crashState';
 import type { PropertyUnderTest } from '../cases';
 import { LEADER_CHANGE_MARK } from '../clusterEvents';
 import type { Reached } from '../evidence';
@@ -17,14 +16,14 @@ import type { OnLongRun } from '../runLoop';
 import { ABANDONED_MARK, type StartStore } from '../runPlan';
 import { TestMistake } from '../testMistake';
 import { ModelOperations } from '../vocabulary';
-import { checkNames, checksOf } from './checks';
-import { GoCluster, type ClusterSetup } from './cluster';
+import { checkNames } from './checks';
+import { GoCluster } from './cluster';
 import { goroutineStall } from './goroutineStall';
-import { measureNode, optionalRequests, type NodeProfile } from './profile';
-import { loadProgram } from './program';
+import { optionalRequests } from './profile';
+import { goClustersOf, prepareNode, variantsOf, type MeasuredNode } from './drawnNodes';
+import { progressOf } from '../progress';
+import { isArbitrary } from '../arbitrary';
 import { recoveryMsOf, subjectOf } from './subject';
-
-export type MeasuredNode = ClusterSetup & { readonly profile: NodeProfile };
 
 /** How a command follows and steers the search. */
 export type Steering = Pick<PropertyUnderTest<unknown>, 'mayRun' | 'sweep'> & {
@@ -34,9 +33,6 @@ export type Steering = Pick<PropertyUnderTest<unknown>, 'mayRun' | 'sweep'> & {
 export const PLANS_DEFAULT = 1000;
 /** Shrinking to the end takes thousands of runs, of which the first few hundred gain the most. */
 const SHRINK_RUNS_MAX = 400;
-/** With a pointer for each variable, this fits into the space that Go reserves. */
-const ENV_BYTES_MAX = 2000;
-const COUNT_MAX = 9;
 const BURST_CLIENTS_MAX = 32;
 const GUESSED_LEADER =
   'No node reports its "role", so the leader is guessed, and faults may be too short.';
@@ -52,21 +48,6 @@ export async function checkGoNode(path: string, options: GoNodeOptions = {}): Pr
   console.log(decisionsOf(node, options).join('\n'));
   const caveats = caveatsOf(await checkMeasuredNode(node, options));
   if (caveats.length > 0) console.warn(caveats.join('\n'));
-}
-
-export async function prepareNode(path: string, options: GoNodeOptions): Promise<MeasuredNode> {
-  const { count = 3, env = {}, disk = 'journal', signal } = options;
-  if (!Number.isInteger(count) || count < 1 || count > COUNT_MAX)
-    throw new TestMistake(`a cluster must have 1 to ${COUNT_MAX} Go nodes, got ${count}`);
-  if (!diskModels.includes(disk))
-    throw new TestMistake(`the disk must be ${diskModels.join(' or ')}, got ${disk}`);
-  const environment = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-  const bytes = Buffer.byteLength(environment.join(' '));
-  if (bytes > ENV_BYTES_MAX)
-    throw new TestMistake(`the environment has ${bytes} bytes; the limit is ${ENV_BYTES_MAX}`);
-  const checks = checksOf(options.checks);
-  const setup = { program: await loadProgram(path, signal), count, environment, checks, disk };
-  return { ...setup, profile: await measureNode(setup, signal) };
 }
 
 /** Whether plans crash the nodes. A node that ignores its files does not claim to survive that. */
@@ -150,14 +131,28 @@ function suspicionsOf(
   checksFailover: boolean,
 ): GoNodeOptions {
   const operations = [{ f: 'write', argument: '1' }];
-  if (!profile.serves) return { examples: [{ operations }], numRuns: 1, shrinks: false };
+  const plan = { operations, ...(isArbitrary(options.count) && { cluster: { count } }) };
+  if (!profile.serves) return { examples: [plan], numRuns: 1, shrinks: false };
   if (profile.failsOver || !checksFailover) return {};
   const how = options.faults?.['partition'] === false ? 'crashed' : 'cut off';
   const outages = Array.from({ length: count }, (_, id) => ({
-    operations,
+    ...plan,
     faults: [{ fault: 'outage', at: profile.electionMs, argument: { how, members: [id] } }],
   }));
   return { examples: [...outages, ...(options.examples ?? [])] };
+}
+
+function startOf(node: MeasuredNode): StartStore<GoCluster> {
+  const { idle, startupMs, statesPromises } = node.profile;
+  return (world, plan, run) => {
+    const cluster = new GoCluster(node, world, plan.seed, run, idle.heartbeats, statesPromises);
+    const subject = subjectOf(cluster, node.profile, plan);
+    // A fault at time 0 targets the first election. Other plans begin when there is a leader.
+    const isEarly = plan.faults.some(({ at }) => at === 0);
+    let isStarted = false;
+    world.after(isEarly ? 0 : startupMs, () => (isStarted = true));
+    return () => (isStarted ? subject : undefined);
+  };
 }
 
 /** Returns the test of a node. Threads that build it from the same arguments run plans alike. */
@@ -167,23 +162,8 @@ export function goProperty(
   { onLongRun, ...search }: Steering,
 ): PropertyUnderTest<unknown> {
   const { profile, checks } = node;
-  const { electionMs, startupMs, statesPromises } = profile;
-  const start: StartStore<GoCluster> = (world, plan, run) => {
-    const cluster = new GoCluster(
-      node,
-      world,
-      plan.seed,
-      run,
-      profile.idle.heartbeats,
-      statesPromises,
-    );
-    const subject = subjectOf(cluster, profile, plan);
-    // A fault at time 0 targets the first election. Other plans begin when there is a leader.
-    const isEarly = plan.faults.some(({ at }) => at === 0);
-    let isStarted = false;
-    world.after(isEarly ? 0 : startupMs, () => (isStarted = true));
-    return () => (isStarted ? subject : undefined);
-  };
+  const { electionMs, statesPromises } = profile;
+  const variantOf = variantsOf(node);
   const faultsOn: BuiltInFault[] = nodeDefaults.faultsOn.filter((fault) => fault !== 'crash');
   if (crashes(node, options)) faultsOn.push('crash', 'tornWrites');
   if (options.faults?.['partition'] !== false) faultsOn.push('oneWayPartition');
@@ -204,7 +184,14 @@ export function goProperty(
   };
   const times = { heldMs: 4 * electionMs, gapMs: electionMs, jitterMs: electionMs >> 2 };
   return propertyOf(property, new ModelOperations('register', 0), {
-    start,
+    start: startOf(node),
+    clusters: goClustersOf(options),
+    adaptTo: async (cluster) => {
+      const variant = await variantOf(cluster);
+      const { timeoutMs = 2 * variant.profile.electionMs } = options;
+      const limits = { ...property, eventuallyMs: recoveryMsOf(variant.profile) };
+      return { start: startOf(variant), timeoutMs, progress: progressOf(limits, timeoutMs, true) };
+    },
     sizes: { ...nodeDefaults.sizes, ...times, burst: BURST_CLIENTS_MAX },
     timeoutMs: 2 * electionMs,
     numRuns: PLANS_DEFAULT,

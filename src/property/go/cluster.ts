@@ -24,6 +24,8 @@ import {
 } from './protocol';
 import { instanceFor, type GoProgram } from './runtime';
 import { Traffic } from './traffic';
+import { summaryOf } from '../messageText';
+import type { SimulatedMessage } from '../runTrace';
 
 export interface ClusterSetup {
   readonly program: GoProgram;
@@ -113,13 +115,13 @@ export class GoCluster {
       if (from === to && errorTextOf(reply) === undefined) serveRead?.();
       const message = {
         label: reply.type,
-        body: this.traced(reply),
+        ...this.traced(reply),
         from,
         isNeverDuplicated: true,
       };
       world.send(message, () => onReply?.(reply));
     });
-    world.send({ label: body.type, body: this.traced(body), to, isNeverDuplicated: true }, () => {
+    world.send({ label: body.type, ...this.traced(body), to, isNeverDuplicated: true }, () => {
       const fail = (code: number): void => {
         if (cancel()) onReply?.({ type: 'error', code, text: 'node down' });
       };
@@ -150,8 +152,9 @@ export class GoCluster {
   }
 
   /** Returns what a trace shows of a message beside its type. */
-  private traced(body: Body): string | undefined {
-    return this.world.trace.isRecording ? JSON.stringify({ ...body, type: undefined }) : undefined;
+  private traced(body: Body): Pick<SimulatedMessage, 'body' | 'summary'> | undefined {
+    if (!this.world.trace.isRecording) return undefined;
+    return { body: JSON.stringify({ ...body, type: undefined }), summary: summaryOf(body) };
   }
 
   /** Fails the run, if there is a violation and its check is on. */
@@ -279,7 +282,7 @@ export class GoCluster {
     // A restart closes connections, so no response can be mistaken for that of a reused `msg_id`.
     const isOrphaned = (): boolean => !to.isUp || (caller?.node ?? to.current) !== to.current;
     world.send(
-      { label, body: this.traced(body), from, to: to.id, isNeverDuplicated, isOrphaned },
+      { label, ...this.traced(body), from, to: to.id, isNeverDuplicated, isOrphaned },
       () => {
         if (isOrphaned()) return;
         const { process, callers, isReady } = to.current;

@@ -7,6 +7,7 @@ import { TestMistake } from '../testMistake';
 import type { GoCluster } from './cluster';
 
 interface Stall {
+  /** Counts modulo the size of the cluster, which a plan may draw. */
   readonly node: number;
   /** The goroutine is the one that wakes up as this one from now, counted from 1. */
   readonly wakeUp: number;
@@ -18,7 +19,7 @@ interface Stall {
 const wakeUpRanges = [2, 6, 24];
 
 function processOf({ processes }: GoCluster, stall: Stall | null): GoCluster['processes'][0] {
-  const process = stall && processes[stall.node];
+  const process = stall && processes[stall.node % processes.length];
   if (process && Number.isInteger(stall.wakeUp) && stall.wakeUp > 0) return process;
   const example = '{ node: 0, wakeUp: 1 }';
   throw new TestMistake(

@@ -3,12 +3,12 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { counted } from '../../basics/words';
 import {
-  describeFault,
   describeRequests,
   describeSwarm,
   renderColumns,
   shrinkPlan,
   simulate,
+  timelineOf,
   type SimOutcome,
   type SimPlan,
   type SimViolation,
@@ -109,10 +109,6 @@ export function renderRunLog(plan: SimPlan, outcome: SimOutcome, linesMax: numbe
 export function describeFailure(failure: StoredFailure): string {
   const { plan, violation, original } = failure;
   const seconds = (violation.timeMs / 1000).toFixed(3);
-  const steps = [
-    ...plan.faults.map((fault) => ({ atMs: fault.atMs, text: `fault  ${describeFault(fault)}` })),
-    ...describeRequests(plan).map(({ atMs, text }) => ({ atMs, text: `client ${text}` })),
-  ].sort((a, b) => a.atMs - b.atMs);
   return [
     `FAIL  ${violation.invariant}  seed=${plan.seed}  t=${seconds} s  event ${violation.event}`,
     `  expected: ${violation.sentence}`,
@@ -127,6 +123,6 @@ export function describeFailure(failure: StoredFailure): string {
       `${failure.events} events (from ${original.faults} faults, ` +
       `${original.operations} operations; ${failure.shrinkRuns} runs, ` +
       `${(failure.shrinkMs / 1000).toFixed(1)} s)`,
-    ...steps.map(({ text }, i) => `  ${String(i + 1).padStart(2)} ${text}`),
+    ...timelineOf(plan),
   ].join('\n');
 }

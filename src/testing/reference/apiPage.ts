@@ -117,6 +117,7 @@ function propertyBlocks(): readonly string[] {
     optionTable([
       ...options('StoreOptions'),
       ...options('NodeOptions'),
+      ...options('MemberOptions'),
       ...pick(options('ClientOptions'), 'client'),
       ...options('PropertyOptions'),
       ...options('PropertyRunOptions'),
