@@ -9,8 +9,8 @@
  */
 import fc from 'fast-check';
 import { linearizabilityMatchers, models, type LinearizabilityMatchers } from '../src';
-import { calmOptions, simulate, timelineOf } from '../src/simulator';
-import type { SimFault, SimOperation, SimPlan } from '../src/simulator';
+import { addMarks, calmOptions, noMarks, shrunkError, simulate } from '../src/simulator';
+import type { MarkCounts, SimFault, SimOperation, SimPlan } from '../src/simulator';
 import { propertyRuns } from './setup/propertyRuns';
 
 expect.extend(linearizabilityMatchers);
@@ -68,8 +68,8 @@ const drawnCase = fc.record({
     ordered: fc.constantFrom(true, false),
     delayUsMax: fc.constantFrom(1_000, 30_000),
   }),
-  // The seed decides message delays and election timeouts. Shrinking it would simplify nothing.
-  seed: fc.noShrink(fc.nat().map(String)),
+  // The seed decides message delays and election timeouts.
+  seed: fc.nat().map(String),
 });
 type DrawnCase = typeof drawnCase extends fc.Arbitrary<infer Drawn> ? Drawn : never;
 
@@ -79,27 +79,24 @@ function planOf(drawn: DrawnCase): SimPlan {
   return { ...drawn, options: { ...calmOptions, safetyMs: RUN_MS, member, network } };
 }
 
-/** fast-check's own report would print the plan as one line of JSON, and the cause after it. */
-function reporter({ counterexample, errorInstance, seed }: fc.RunDetails<[DrawnCase]>): void {
-  if (counterexample === null) return;
-  const cause = errorInstance as Error;
-  const { faults: _faults, operations: _operations, ...cluster } = counterexample[0];
-  const lines = [cause.message, ...timelineOf(planOf(counterexample[0])), JSON.stringify(cluster)];
-  throw new Error([...lines, `To reproduce, set PROPERTY_SEED=${seed}`].join('\n'), { cause });
+/** Throws if the plan fails. Otherwise it returns how often each notable state was reached. */
+function check(plan: SimPlan): MarkCounts {
+  const { history, violation, marks } = simulate(plan);
+  // The simulator checks Raft's invariants, so it often sees a bug before any client does.
+  if (violation) throw new Error(`${violation.details}\nExpected: ${violation.sentence}`);
+  expect(history).toBeLinearizable(models.etcd());
+  return marks;
 }
 
 test('the reference store is linearizable under crashes, pauses and partitions', () => {
-  let [installs, restarts] = [0, 0];
+  let reached = noMarks();
   const property = fc.property(drawnCase, (drawn) => {
-    const { history, violation, marks } = simulate(planOf(drawn));
-    // The simulator checks Raft's invariants, so it often sees a bug before any client does.
-    if (violation) throw new Error(`${violation.details}\nExpected: ${violation.sentence}`);
-    expect(history).toBeLinearizable(models.etcd());
-    installs += marks['snapshot installed'];
-    restarts += marks['restart from a snapshot'];
+    reached = addMarks(reached, check(planOf(drawn)));
   });
-  fc.assert(property, { numRuns: Math.max(50, propertyRuns(200)), reporter });
-  // Members must have recovered from the leader's snapshots, and from their own.
-  expect(installs).toBeGreaterThan(0);
-  expect(restarts).toBeGreaterThan(0);
+  // The simulator's shrinker needs seconds where that of fast-check would need minutes.
+  const run = fc.check(property, { numRuns: Math.max(50, propertyRuns(200)), endOnFailure: true });
+  if (run.failed)
+    throw shrunkError(planOf(run.counterexample![0]), check, `PROPERTY_SEED=${run.seed}`);
+  expect(reached['snapshot installed']).toBeGreaterThan(0);
+  expect(reached['restart from a snapshot']).toBeGreaterThan(0);
 });

@@ -13,7 +13,7 @@ import { groupBy } from '../../src/basics/lists';
 import { isInternalError } from '../../src/basics/internalError';
 import { listed } from '../../src/basics/words';
 import { nameOfFlag } from '../plans/format/flags';
-import { BASELINE_SECONDS_MIN, stageShares, type TimeLeft } from '../run/budget';
+import { BASELINE_SECONDS_MIN, shares, stageShares, type TimeLeft } from '../run/budget';
 import type { Build } from '../run/build';
 import { collect } from '../run/collect';
 import type { Suite } from '../run/select';
@@ -239,7 +239,10 @@ class TwoBuilds implements Comparison {
       timeLeft,
       accept,
     } = this.options;
-    const deadlineSeconds = timeLeft(stageShares.baseline);
+    const secondsLeft = timeLeft(stageShares.baseline);
+    const deadlineSeconds = suite.searchSeconds
+      ? Math.min(shares.baselineSearch * suite.searchSeconds, secondsLeft ?? Infinity)
+      : secondsLeft;
     if (this.signal.aborted || (deadlineSeconds ?? Infinity) < BASELINE_SECONDS_MIN) return [];
     progress.line('Searching the baseline for defects that were fixed.');
     const startedAt = new Date().toISOString();

@@ -15,6 +15,8 @@ export const shares = {
   fixedScenarios: 0.6,
   /** What a timed test keeps of its slot, to read back and check a long history. */
   checking: 0.05,
+  /** What the search for fixes on the baseline adds to `--search-minutes`. */
+  baselineSearch: 0.1,
   /** What the API server test takes of its slot. */
   apiServer: 0.5,
 } as const;

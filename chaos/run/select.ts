@@ -52,6 +52,7 @@ export interface Selectors extends Pick<RunSettings, 'point' | 'disk'> {
   readonly cases?: number;
   readonly seeds?: number;
   readonly seconds?: number;
+  readonly searchMinutes?: number;
   readonly simulationSeconds?: number;
   readonly requestSeconds?: number;
   readonly situationSeconds?: number;
@@ -65,6 +66,8 @@ export interface Suite extends Schedule {
   readonly planFile?: string | undefined;
   /** Whether it has long tests, which a baseline may have to repeat. */
   readonly hasLongTests: boolean;
+  /** How long its timed scenarios may look for failures, however late the deadline is. */
+  readonly searchSeconds?: number | undefined;
 }
 
 /** The order of the first slices: by findings per CPU second, as docs/benchmarks.md gives them. */
@@ -80,9 +83,13 @@ export function presetOf({ quick, only = [], cases }: Selectors): Preset {
 export function select(preset: Preset, flags: Selectors, simulate: Simulate): Suite {
   const own = { full: verifyNames, quick: quickNames, chaos: [] as Names }[preset];
   const chosen = scenarios.filter(({ name }) => flags.only?.includes(name) && !own.includes(name));
+  const searchSeconds = flags.searchMinutes && flags.searchMinutes * 60;
   const series: Series = {
     scenarios: chosen,
-    seconds: Math.min(TIMED_MINUTES * 60, flags.quick ? SHORT_SECONDS * chosen.length : Infinity),
+    isLimited: searchSeconds !== undefined,
+    seconds:
+      searchSeconds ??
+      Math.min(TIMED_MINUTES * 60, flags.quick ? SHORT_SECONDS * chosen.length : Infinity),
     isShort: flags.quick === true || flags.short === true,
     point: flags.point,
     disk: flags.disk,
@@ -95,6 +102,7 @@ export function select(preset: Preset, flags: Selectors, simulate: Simulate): Su
     tests: chosen.map((scenario) => scenarioTest(scenario, series)),
     isNested: true,
     planFile: flags.plan,
+    searchSeconds,
     hasLongTests: !chosen.every(isTimed),
   };
   if (preset === 'full') return withFullRun(suite, flags, simulate);

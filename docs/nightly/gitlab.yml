@@ -2,6 +2,7 @@
 nightly:
   image: node:22
   rules: [{ if: $CI_PIPELINE_SOURCE == "schedule" }]
+  timeout: 5h
   script:
     - npm ci
     - REPORT_URL="$CI_JOB_URL/artifacts/file/public/index.html" ./nightly.sh

@@ -84,7 +84,9 @@ is_first=
 [ -z "$backup" ] || store_run drill.log drill
 # These two take a few minutes. They have their own deadline, since a search would use up their time.
 store_run core.log test_build lag memory --quick --minutes 30
-store_run log test_build explore crashes kill partition rolling membership --minutes "${MINUTES:-20}"
+# After the search, it can take many runs to tell whether a failure repeats a known race.
+store_run log test_build explore crashes kill partition rolling membership \
+  --search-minutes "${MINUTES:-20}" --minutes "${MINUTES_MAX:-240}"
 # A first build that gets no verdict, as with a misspelled flag, would block every later night.
 [ -z "$is_first" ] || grep -Eqs '"verdict": ?"(ok|fail)"' "$night/latest/result.json" || rm -f "$accepted/etcd"
 if [ -n "$problem" ]; then

@@ -23,6 +23,8 @@ export interface Series extends Partial<
   readonly scenarios: readonly Scenario[];
   /** What the timed ones divide by their weights if there is no deadline. */
   readonly seconds: number;
+  /** Whether they take no more than that under a deadline either. Default false. */
+  readonly isLimited?: boolean;
   /** How a scenario of a fixed length starts among tests of other kinds. Default: no others. */
   readonly amongOthers?: Pick<Job, 'isFirstSlice' | 'isAlone'>;
 }
@@ -48,6 +50,7 @@ export function scenarioTest(scenario: Scenario, series: Series): Test {
   const usualSeconds = usualSecondsOf(scenario);
   const weights = sum(scenarios.filter(isTimed).map((one) => one.weight ?? 1));
   const timedSeconds = (series.seconds * weight) / Math.max(1, weights);
+  const secondsMax = series.isLimited ? timedSeconds : Infinity;
   const isShortIn = (session: Session): boolean =>
     series.isShort || mustShorten(scenarios, session);
   return singleJobTest({
@@ -74,7 +77,7 @@ export function scenarioTest(scenario: Scenario, series: Series): Test {
         ...series,
         ...slot,
         isShort,
-        seconds: deadlineSeconds === undefined ? timedSeconds : spareSeconds,
+        seconds: deadlineSeconds === undefined ? timedSeconds : Math.min(spareSeconds, secondsMax),
         onProgress: report,
         onNotice: progress.line,
       });

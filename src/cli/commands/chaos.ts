@@ -44,7 +44,7 @@ const helpSections = [
 const optionGroups = {
   'Common options': '--target --all --list --quick --minutes --known --baseline --seed',
   'What to run': '--only --point --disk',
-  'In CI': '--shard --strict --update-known',
+  'In CI': '--search-minutes --shard --strict --update-known',
 };
 
 /** The flags that also apply when `verify` or `replay` runs a scenario. */
@@ -67,6 +67,10 @@ const flags = {
   '--members <n>': {
     help: 'number of members for the timed scenarios (default: set by each scenario)',
     parse: parseMemberCount,
+  },
+  '--search-minutes <time>': {
+    help: 'time that the timed scenarios share; only their failures get the rest of --minutes',
+    parse: duration('minutes'),
   },
   '--all': 'run all scenarios',
   '--only <names>': 'scenarios to run, as an alternative to the arguments',

@@ -162,6 +162,7 @@ async function night(place: Workplace, { minutes }: Story, seed: string, builds:
   const lineOf = (start: string): string =>
     templateLine('nightly.sh', start, {
       '${MINUTES:-20}': String(minutes),
+      '${MINUTES_MAX:-240}': '240',
       '$(date -u +%FT%T)': seed,
       $accepted: 'nights/.accepted',
       $name: 'prod',
