@@ -1,5 +1,5 @@
 /**
- * Enforces the rules of ARCHITECTURE.md and CONTRIBUTING.md that a machine can check: which folders
+ * Enforces the rules of the layer table and CONTRIBUTING.md that a machine can check: which folders
  * may import which, what pure code may not call, file sizes, and leftovers.
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
@@ -66,7 +66,7 @@ function codeSpans(cell: string): readonly string[] {
   return [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name!);
 }
 
-/** Parses the layer table in ARCHITECTURE.md. */
+/** Parses the layer table. */
 function readLayers(text: string): readonly Layer[] {
   const rows = text.matchAll(/^\| `([^`]+)` \|([^|]*)\|([^|]*)\|([^|]*)\|$/gm);
   return [...rows].map(([, folder, content, from, outside]): Layer => {
@@ -83,7 +83,7 @@ function readLayers(text: string): readonly Layer[] {
   });
 }
 
-const layers = readLayers(readFileSync(join(ROOT, 'ARCHITECTURE.md'), 'utf8'));
+const layers = readLayers(readFileSync(join(ROOT, 'docs/internals/layers.md'), 'utf8'));
 
 /** The most specific row that a file falls into. */
 function layerOf(path: string): Layer | undefined {

@@ -47,6 +47,13 @@ describe('code examples print the documented output', () => {
     for (const excerpt of excerpts) expect(readPage('docs/example/setup.js')).toContain(excerpt);
   });
 
+  test('the excerpts in the page on Raft match the example project', () => {
+    const excerpts = codeBlocks(readPage('docs/write-tests/raft.md'), 'js');
+    expect(excerpts).toHaveLength(2);
+    for (const excerpt of excerpts)
+      expect(readPage('docs/example/raft.test.js')).toContain(excerpt);
+  });
+
   test('the set-up of each recipe is short', () => {
     const stores = ['nats', 'redis', 'zookeeper'];
     const setups = stores.map((store) => readPage(`docs/recipes/${store}.js`));
@@ -55,8 +62,8 @@ describe('code examples print the documented output', () => {
 
   test('only the pages whose examples are tested contain programs', () => {
     const hasProgram = (path: string): boolean => /^```[jt]s$/m.test(readPage(path));
-    expect(manualPages.filter(hasProgram).sort()).toEqual(
-      ['chaos', 'crashes', 'histories', 'models', 'property'].map(
+    expect(manualPages.filter((path) => path !== 'README.md' && hasProgram(path)).sort()).toEqual(
+      ['chaos', 'crashes', 'histories', 'models', 'property', 'raft'].map(
         (name) => `docs/write-tests/${name}.md`,
       ),
     );

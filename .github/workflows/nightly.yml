@@ -84,6 +84,8 @@ jobs:
       - run: npm ci && npm run build
       # Every situation must fail on its defect. Root is needed for a full disk.
       - run: sudo env "PATH=$PATH" MUTANTS=all ETCDS=/tmp/etcds npx jest plantedDefects --maxConcurrency=3
+      - run: .ci/buildEtcd /tmp/etcds 3.6.8 3.6.9
+      - run: ETCDS=/tmp/etcds npx jest src/readme
   recipes:
     runs-on: ubuntu-latest
     timeout-minutes: 45

@@ -47,6 +47,7 @@ it('the Jest examples in the manual pass', async () => {
   const chaosPage = readPage('docs/write-tests/chaos.md');
   const examples = [
     ...codeBlocks(chaosPage, 'js').slice(0, 3),
+    codeBlocks(readPage('README.md'), 'js')[1]!,
     codeBlocks(readPage('docs/write-tests/histories.md'), 'ts')[1]!,
   ];
   for (const [i, example] of examples.entries())
@@ -55,7 +56,7 @@ it('the Jest examples in the manual pass', async () => {
   expect(results.flatMap(({ failureMessages }) => failureMessages)).toEqual([]);
   const sweep = fileGateSkipReason() === undefined ? 'passed' : 'pending';
   const statuses = results.map(({ status }) => status);
-  expect(statuses.sort()).toEqual(['passed', 'passed', 'passed', sweep]);
+  expect(statuses.sort()).toEqual(['passed', 'passed', 'passed', 'passed', sweep]);
 }, 600_000);
 
 describe('the example of a crash sweep', () => {

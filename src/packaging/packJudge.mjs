@@ -26,7 +26,7 @@ const WORKER = 'dist/src/threads/partWorker';
 /** The package's README, and the manual pages that apply to it. */
 const README = 'src/packaging/judgeReadme.md';
 const pages = [
-  ...['histories', 'models', 'property'].map((name) => `docs/write-tests/${name}.md`),
+  ...['histories', 'models', 'property', 'raft'].map((name) => `docs/write-tests/${name}.md`),
   ...['api', 'checks', 'formats'].map((name) => `docs/reference/${name}.md`),
   'docs/internals/checker.md',
 ];

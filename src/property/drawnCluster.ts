@@ -68,9 +68,8 @@ export function clustersOf(choices: ClusterChoices): Arbitrary<PlannedCluster> |
 
 /** Returns the value at which shrinking ends. */
 export function simplestOf<T>(arbitrary: Arbitrary<T>): T {
-  const neverPasses = fc.property(arbitrary, () => false);
-  return fc.check<[T]>(neverPasses, { seed: 0, examples: [], endOnFailure: false })
-    .counterexample![0];
+  const neverPasses = fc.property<[T]>(arbitrary, () => false);
+  return fc.check(neverPasses, { seed: 0, examples: [], endOnFailure: false }).counterexample![0];
 }
 
 export function requireValidCluster({ count = 1, links, settings = {} }: PlannedCluster): void {

@@ -222,11 +222,13 @@ export class Member<T> implements FaultTarget, ActiveMember {
 
   /** Calls `run` every `ms` on this member's clock, until the member crashes. */
   every(ms: number, run: () => void): void {
+    const schedule = (): void => this.world.after(ms / this.clock.rate, next);
     const next = this.bound(() => {
       run();
-      this.world.after(ms / this.clock.rate, next);
+      // The output of `run` goes first, whether or not the store has promises.
+      this.world.whenIdle(schedule);
     });
-    this.world.after(ms / this.clock.rate, next);
+    schedule();
   }
 
   /** Calls `run` after `ms` on this member's clock. */

@@ -53,6 +53,7 @@ function violationsOf(...steps: readonly Step[]): readonly string[] {
 }
 
 const committed = { committed: 1 };
+const joint = { voters: [0, 1], oldVoters: [0, 2] };
 const voted = all(follows(1, 1, []), votes(1, 0, 1));
 const elected = all(voted, leads(0, 1, [1]));
 const acked = all(elected, follows(1, 1, [1]), acks(1, 0, 1, 1));
@@ -162,6 +163,24 @@ const cases: readonly (readonly [message: string, before: Step, bad: Step, good:
     all(inherited, acks(1, 0, 2, 1)),
     leads(0, 2, [1, 2], committed),
     all(follows(2, 2, [1]), acks(2, 0, 2, 1), leads(0, 2, [1, 2], committed)),
+  ],
+  [
+    'it has received 2 of 2 new and 1 of 2 old votes',
+    voted,
+    leads(0, 1, [1], joint),
+    all(follows(2, 1, []), votes(2, 0, 1), leads(0, 1, [1], joint)),
+  ],
+  [
+    'node 0 treats entry 2 as committed',
+    all(acked, leads(0, 1, [1, 1], joint), follows(1, 1, [1, 1]), acks(1, 0, 1, 2)),
+    leads(0, 1, [1, 1], { ...joint, committed: 2 }),
+    all(follows(2, 1, [1, 1]), acks(2, 0, 1, 2), leads(0, 1, [1, 1], { ...joint, committed: 2 })),
+  ],
+  [
+    'but no majority has confirmed that',
+    all(acked, follows(2, 1, []), leads(0, 1, [1], { ...joint, confirmsReads: true })),
+    reads(acks(1, 0, 1, 0)),
+    reads(acks(1, 0, 1, 0), acks(2, 0, 1, 0)),
   ],
   ['falls from 1 to 0', follows(0, 1, [1], committed), follows(0, 1, [1]), restarts(0, 1, [1])],
   ['before it has committed an entry of that term', inherited, reads(), reads(established)],

@@ -62,8 +62,12 @@ describeWithGo('crucible simulate --node', (scratch) => {
     expect(trace).toMatch(/\d+ x \d to \d: install_snapshot {"raft":{.*"LastLogIndex"/);
   }, 900_000);
 
-  it('prints a command that replays a failure exactly in a new process', () => {
-    const found = simulate(`--node ${primary} --env MODE=diverge --members 4 --checks no-failover`);
+  it.each([
+    ['--env MODE=diverge --members 4', /FAILED/],
+    ['--vary MODE=disk,diverge --members 3,4 --links both', /Cluster: \d nodes, .*MODE="diverge"/],
+  ])('prints a command that exactly replays a failure with %s', (words, text) => {
+    const found = simulate(`--node ${primary} ${words} --checks no-failover`);
+    expect(found.stdout).toMatch(text);
     const replayed = crucible(/Replay: crucible (replay .*)/.exec(found.stdout)![1]!);
     expect([found.status, replayed.status]).toEqual([1, 1]);
     const traceOf = (name: string): string =>
@@ -100,6 +104,9 @@ describeWithGo('crucible simulate --node', (scratch) => {
     ['--node docs/go/etcd --rate 5', '--rate does not apply to --node'],
     ['--node docs/go/etcd --env A', '--env needs NAME=VALUE'],
     ['--node docs/go/etcd --plan README.md', 'is not the plan.json'],
+    ['--node docs/go/etcd --vary A', '--vary needs NAME=VALUE,VALUE'],
+    ['--node docs/go/etcd --vary PASSWORD=hunter22,swordfish', 'set PASSWORD with --env'],
+    ['--members 3,5', 'needs --node'],
     ['--faults crash', '--faults needs --node'],
   ])('rejects %s on a machine without Go', (words, message) => {
     const { stderr, status } = simulate(words, { PATH: scratch });
