@@ -9,8 +9,17 @@
  */
 import fc from 'fast-check';
 import { linearizabilityMatchers, models, type LinearizabilityMatchers } from '../src';
-import { addMarks, calmOptions, noMarks, shrunkError, simulate } from '../src/simulator';
-import type { MarkCounts, SimFault, SimOperation, SimPlan } from '../src/simulator';
+import {
+  addMarks,
+  calmOptions,
+  noMarks,
+  shrunkError,
+  simulate,
+  type MarkCounts,
+  type SimFault,
+  type SimOperation,
+  type SimPlan,
+} from '../src/simulator';
 import { propertyRuns } from './setup/propertyRuns';
 
 expect.extend(linearizabilityMatchers);

@@ -100,6 +100,9 @@ class TwoBuilds implements Comparison {
   private recorded!: RecordOutcome;
   /** While tests run, the status line is theirs. */
   private isTesting = true;
+  /** Whether a regression is known that fails the run. */
+  private isRed = false;
+  private readonly trialsEnd = new AbortController();
 
   constructor(
     private readonly options: ComparisonOptions,
@@ -111,17 +114,20 @@ class TwoBuilds implements Comparison {
     const signal = (this.signal = AbortSignal.any([settings.signal, this.stopping.signal]));
     // Every waiting request adds listeners to this signal.
     setMaxListeners(0, signal);
-    const seconds = options.timeLeft(stageShares.trials);
-    if (seconds !== undefined)
-      setTimeout(() => this.stopping.abort(new OutOfTime()), seconds * 1_000).unref();
-    this.rerun = rerunner(builds, { ...settings, signal, directory: scratch }, machine);
+    abortAfter(this.stopping, options.timeLeft(stageShares.trials));
+    const ofTrials = AbortSignal.any([signal, this.trialsEnd.signal]);
+    setMaxListeners(0, ofTrials);
+    this.rerun = rerunner(builds, { ...settings, signal: ofTrials, directory: scratch }, machine);
     this.trials = new Trials({
       builds: opened,
       rerun: this.rerun,
-      signal,
+      signal: ofTrials,
       machine,
       timeLeft: options.timeLeft,
-      onRegression: (title) => progress.line(`REGRESSION: ${title}`),
+      onRegression: (title) => {
+        this.isRed = true;
+        progress.line(`REGRESSION: ${title}`);
+      },
       onProgress: this.onProgress,
     });
   }
@@ -136,8 +142,10 @@ class TwoBuilds implements Comparison {
       seconds,
       failsOnChange: baseline.failsOnChange,
     });
+    const joinSeconds = timeLeft(stageShares.joining) ?? 0;
     return {
       ...this.sessionOf('target', session.settings),
+      claimedSeconds: () => (this.isRed ? joinSeconds : 0),
       deadlineSeconds: timeLeft(stageShares[suite.hasLongTests ? 'longTests' : 'target']),
     };
   }
@@ -151,6 +159,11 @@ class TwoBuilds implements Comparison {
       properties,
       tested.flatMap(({ results }) => results),
     );
+    this.isRed ||= target.some(
+      ({ finding, known }) => !known && finding?.builds?.outcome === 'only',
+    );
+    if (this.isRed && !suite.hasLongTests)
+      abortAfter(this.trialsEnd, timeLeft(stageShares.lateTrials));
     // The verdict depends only on the failures that are not accepted, so they come first.
     const [unrun, decisive] = await Promise.all([
       this.runOnlyByBaseline(target),
@@ -173,8 +186,9 @@ class TwoBuilds implements Comparison {
       },
     );
     this.onProgress('looking for regressions with the same cause');
+    const { machine } = this.options.session;
     const rows = tested.find(({ validated }) => validated)?.validated?.outcomes;
-    return withSameCauses(compared, opened.target, this.signal, rows);
+    return withSameCauses(compared, { builds: opened, signal: this.signal, machine, rows });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -273,6 +287,11 @@ class TwoBuilds implements Comparison {
       tested.flatMap(({ results }) => results),
     );
   }
+}
+
+function abortAfter(controller: AbortController, seconds: number | undefined): void {
+  if (seconds !== undefined)
+    setTimeout(() => controller.abort(new OutOfTime()), seconds * 1_000).unref();
 }
 
 /** A report renames and merges results, so its marks come back to them by their signatures. */

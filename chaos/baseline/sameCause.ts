@@ -10,14 +10,20 @@ import { diagnose, type RunReport } from '../../reports';
 import { CHANGED, type Trial } from '../../reports/changes';
 import type { Plan } from '../plans/format/plan';
 import { parsePlan, readPlan, type Shown } from '../plans/format/planFile';
-import { isSelfExplaining } from '../plans/format/symptoms';
+import type { ShrinkLimits } from '../plans/shrink/shrinkPlan';
+import { meetsAll } from '../plans/triage/conditions';
 import { mayFollowFrom } from '../plans/triage/consequences';
 import type { Counterexample } from '../plans/triage/defects';
-import { passesNeeded } from '../plans/triage/rates';
-import { observe, replayOnce, type Runner } from '../plans/triage/replay';
-import { runWithout } from '../plans/triage/sameness';
+import { alwaysFails, passesNeeded } from '../plans/triage/rates';
+import { replayOnce, type Runner } from '../plans/triage/replay';
+import { isAlike, runWithout } from '../plans/triage/sameness';
 import type { Outcomes } from '../validate/validate';
-import { allSettled, type OpenedBuild } from './openBuild';
+import type { Machine } from '../waits/machine';
+import { culpritOf, damageOf, firstDamage, needsOf } from './firstDamage';
+import { allSettled, Turns, type OpenedBuild, type Pair } from './openBuild';
+import { groupBy } from '../../src/basics/lists';
+import { cached } from '../../src/basics/cached';
+import { signatureOfRow } from '../validate/results';
 
 interface Regression {
   readonly finding: Finding;
@@ -37,7 +43,7 @@ function regressionsIn(
     if (trial?.outcome !== 'regression' || trial.signature !== finding?.signature || known)
       return [];
     if (finding.plan !== undefined) return { finding, trial, ...parsePlan(finding.plan) };
-    const [, row] = [...rows].find(([{ title }]) => title === finding.row) ?? [];
+    const [, row] = [...rows].find(([one]) => signatureOfRow(one) === finding.signature) ?? [];
     const cluster = { members: Math.min(...scope.features.keys()) };
     // A plan must name each lease itself.
     const steps = row?.requests?.filter((one) => one.f !== 'leaseGrant' || one.value.lease);
@@ -46,72 +52,119 @@ function regressionsIn(
     return change?.planFile ? { finding, trial, plan: readPlan(change.planFile) } : [];
   });
   const sizeOf = ({ shows }: Regression): number => shows?.trigger?.length ?? Infinity;
-  return all.sort((a, b) => sizeOf(a) - sizeOf(b) || bySeverity(a.finding, b.finding));
+  all.sort((a, b) => sizeOf(a) - sizeOf(b) || bySeverity(a.finding, b.finding));
+  return [...groupBy(all, ({ finding }) => finding.signature).values()].map(([first]) => first!);
 }
 
-/** Returns the first failure of a plan that leaves the state wrong, or else its last one. */
-async function firstDamage(ground: Runner, plan: Plan): Promise<Counterexample | undefined> {
-  const all: Counterexample[] = [];
-  await observe(ground, plan, {
-    lastPhase: 'checks',
-    goesPast: ({ leavesWrongState }) => !leavesWrongState,
-    onOther: (found) => all.push(found),
+/** The experiments on the regressions of one run. Each is made once, when it is first needed. */
+class Experiments {
+  private readonly failureOf = cached(async ({ plan, shows }: Regression) =>
+    shows ? (await replayOnce(this.builds.target, plan, shows)).found : damageOf(this.builds, plan),
+  );
+
+  /** One run decides each step of the bisection, which a race would mislead. */
+  private readonly damageOf = cached(async (regression: Regression) => {
+    const found = alwaysFails(regression.trial.target) && (await this.failureOf(regression));
+    return found && !found.failure.crash?.isPanic ? firstDamage(this.builds, found) : undefined;
   });
-  return all.findLast(({ failure }) => !isSelfExplaining(failure.symptom));
-}
 
-/** Returns the first of these causes without whose trigger a regression goes away. */
-async function causeAmong(
-  causes: readonly Regression[],
-  { plan, shows, trial, finding }: Regression,
-  { groundUntil, scope }: OpenedBuild,
-  signal: AbortSignal,
-): Promise<Regression | undefined> {
-  if (causes.length === 0 || finding.breaks || signal.aborted) return undefined;
-  const ground = groundUntil(signal);
-  const found = shows
-    ? (await replayOnce(ground, plan, shows)).found
-    : await firstDamage(ground, plan);
-  if (found === undefined) return undefined;
-  const sought = { symptom: found.failure.symptom, phase: found.phase };
-  for (const cause of causes.filter((one) => mayFollowFrom(one.shows!, found))) {
-    const { remaining, doubt } = await runWithout(cause.shows!.trigger!, found, {
-      run: async (smaller) => {
-        const result = await replayOnce(ground, smaller, sought, { goesPast: () => true });
+  private readonly needsOf = cached(({ plan }: Counterexample) =>
+    needsOf(this.builds, plan, this.limits),
+  );
+
+  constructor(
+    private readonly builds: Pair<Runner>,
+    private readonly limits: ShrinkLimits,
+  ) {}
+
+  async needsTriggerOf(cause: Regression, effect: Regression): Promise<boolean> {
+    const { shows } = cause;
+    if (shows?.trigger === undefined) return false;
+    const found = await this.failureOf(effect);
+    if (found === undefined || !mayFollowFrom(shows, found)) return false;
+    // Another symptom may be a second bug that needs more. A bisection can tell, if it is possible.
+    const mayBisect = alwaysFails(cause.trial.target) && alwaysFails(effect.trial.target);
+    return (isAlike(shows, found.failure) || !mayBisect) && this.goesAway(effect, shows.trigger);
+  }
+
+  /** Whether the same kind of step first damages the state of both, under the same conditions. */
+  async needsDamageOf(cause: Regression, effect: Regression): Promise<boolean> {
+    const own = await this.damageOf(effect);
+    const other = own && (await this.damageOf(cause));
+    if (own === undefined || other === undefined) return false;
+    const shared = culpritOf(own).filter((condition) => culpritOf(other).includes(condition));
+    const needs = shared.length > 0 ? await this.needsOf(other) : [];
+    if (!shared.some((condition) => needs.includes(condition))) return false;
+    return meetsAll(own, needs) && this.goesAway(effect, needs);
+  }
+
+  private async goesAway(effect: Regression, conditions: readonly string[]): Promise<boolean> {
+    const found = (await this.failureOf(effect))!;
+    const sought = { symptom: found.failure.symptom, phase: found.phase };
+    const { remaining, doubt } = await runWithout(conditions, found, {
+      ...this.limits,
+      run: async (plan) => {
+        const result = await replayOnce(this.builds.target, plan, sought, { goesPast: () => true });
         return result.isBlocked ? {} : result;
       },
-      passCount: passesNeeded(trial.target),
-      sizes: [...scope.features.keys()],
-      keepsRequests: scope.isKubernetes,
+      passCount: passesNeeded(effect.trial.target),
       isParallel: true,
     });
-    if (remaining.length === 0 && doubt === undefined) return cause;
+    return remaining.length === 0 && doubt === undefined;
   }
-  return undefined;
 }
 
-export async function withSameCauses(
+interface JoinOptions {
+  readonly builds: Pair<OpenedBuild>;
+  readonly signal: AbortSignal;
+  readonly machine?: Machine | undefined;
+  readonly rows?: Outcomes | undefined;
+}
+
+/** Returns the signature of the cause for that of each regression which follows from another. */
+async function linksOf(
   report: RunReport,
-  target: OpenedBuild,
-  signal: AbortSignal,
-  rows: Outcomes = new Map(),
-): Promise<RunReport> {
-  const links = new Map<string | undefined, string>();
-  const causes: Regression[] = [];
-  const link = async (): Promise<void> => {
-    for (const regression of regressionsIn(report, target, rows)) {
-      const { finding, shows } = regression;
-      if (causes.some((one) => one.finding.signature === finding.signature)) continue;
-      const cause = await causeAmong(causes, regression, target, signal);
-      if (cause !== undefined) links.set(finding.signature, rootOf(cause.finding));
-      else if (shows?.trigger !== undefined) causes.push(regression);
-    }
+  { builds, signal, machine, rows = new Map() }: JoinOptions,
+): Promise<ReadonlyMap<string, string>> {
+  const { features, isKubernetes } = builds.target.scope;
+  const turns = new Turns(machine);
+  const runnerOf = ({ groundUntil }: OpenedBuild): Runner => {
+    const ground = groundUntil(signal);
+    return { run: (...given) => turns.take(() => ground.run(...given)) };
   };
-  await allSettled([link()], signal);
+  const experiments = new Experiments(
+    { target: runnerOf(builds.target), baseline: runnerOf(builds.baseline) },
+    { sizes: [...features.keys()], keepsRequests: isKubernetes },
+  );
+  const links = new Map<string, string>();
+  const isUnlinked = ({ finding }: Regression): boolean => !links.has(finding.signature);
+  const all = regressionsIn(report, builds.target, rows);
+  // The first question takes fewer runs, and the deadline may come at any moment.
+  for (const question of ['needsTriggerOf', 'needsDamageOf'] as const) {
+    const link = async (effect: Regression, at: number): Promise<void> => {
+      for (const cause of effect.finding.breaks ? [] : all.slice(0, at)) {
+        if (signal.aborted || !isUnlinked(effect) || !isUnlinked(cause)) continue;
+        if (await experiments[question](cause, effect))
+          links.set(effect.finding.signature, rootOf(cause.finding));
+      }
+    };
+    await allSettled(all.map(link), signal);
+  }
+  // A cause may have turned out to follow from an earlier one.
+  for (const { finding } of all) {
+    const root = links.get(links.get(finding.signature) ?? '');
+    if (root !== undefined) links.set(finding.signature, root);
+  }
+  return links;
+}
+
+export async function withSameCauses(report: RunReport, options: JoinOptions): Promise<RunReport> {
+  const links = await linksOf(report, options);
   const properties = report.properties.map((result) => {
     const { finding } = result;
     const explainedBy = finding && (links.get(finding.signature) ?? links.get(rootOf(finding)));
-    return explainedBy ? { ...result, finding: { ...finding, explainedBy } } : result;
+    const isExplained = explainedBy !== undefined && explainedBy !== finding!.signature;
+    return isExplained ? { ...result, finding: { ...finding!, explainedBy } } : result;
   });
   return withJoinedTrials({ ...report, properties });
 }

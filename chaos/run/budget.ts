@@ -30,6 +30,10 @@ export const stageShares = {
   longTests: 0.5,
   baseline: 0.7,
   trials: 0.98,
+  /** What the target's tests give up after a regression, so that causes can be joined. */
+  joining: 0.08,
+  /** The open trials of a run that fails anyway. */
+  lateTrials: 0.25,
 } as const;
 
 /** In less time, a search of the baseline would prove no fix. */

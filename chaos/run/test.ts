@@ -73,6 +73,8 @@ export interface SessionOptions {
   readonly settings: Settings;
   /** The time from now until the tests must have ended. Default: no deadline. */
   readonly deadlineSeconds?: number | undefined;
+  /** How much of that time later work has claimed so far. Default: none. */
+  readonly claimedSeconds?: () => number;
   readonly progress: Progress;
   /** Gets results as soon as they are known. It may return a promise for the work they cause. */
   readonly announce?: (test: string, results: readonly Repeatable[]) => unknown;
@@ -114,6 +116,7 @@ export async function runTests(
   const { build, settings, deadlineSeconds, progress, machine } = options;
   const scheduler = new Scheduler({
     deadlineSeconds,
+    claimedSeconds: options.claimedSeconds,
     parts: partsWithin?.(deadlineSeconds),
     isSerial: isSerial || build.choice.kind === 'endpoints',
     signal: settings.signal,

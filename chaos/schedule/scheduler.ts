@@ -25,6 +25,8 @@ import { Status } from './status';
 export interface SchedulerOptions {
   /** The time from now until the run must have ended. Default: no deadline. */
   readonly deadlineSeconds?: number | undefined;
+  /** How much of that time later work has claimed so far. Default: none. */
+  readonly claimedSeconds?: (() => number) | undefined;
   /** Makes the run breadth first, with the first slices of these parts in this order. */
   readonly parts?: readonly string[] | undefined;
   /** Whether jobs run one at a time, as they must on a cluster that they share. Default false. */
@@ -52,7 +54,6 @@ export class Scheduler {
   private readonly signal: AbortSignal;
   private readonly machine: Machine;
   private readonly startMs = performance.now();
-  private readonly endMs: number;
   private readonly pace = new Pace(this.running);
   /** Ends a job that keeps other parts from their first slices. */
   private readonly yielding = new Map<Job, AbortController>();
@@ -63,10 +64,14 @@ export class Scheduler {
   private error: Error | undefined;
 
   constructor(private readonly options: SchedulerOptions = {}) {
-    const { deadlineSeconds: seconds = Infinity, signal, machine = thisMachine() } = options;
-    this.endMs = this.startMs + (seconds - reserveSecondsOf(seconds)) * 1_000;
+    const { signal, machine = thisMachine() } = options;
     this.signal = AbortSignal.any([this.stopping.signal, ...(signal ? [signal] : [])]);
     this.machine = machine;
+  }
+
+  private get endMs(): number {
+    const { deadlineSeconds: seconds = Infinity, claimedSeconds } = this.options;
+    return this.startMs + (seconds - reserveSecondsOf(seconds) - (claimedSeconds?.() ?? 0)) * 1_000;
   }
 
   /** The time until jobs are stopped; infinite without a deadline. */

@@ -5,7 +5,15 @@ import { escapeTerminalLines } from '../../basics/escapes';
 import { shellWord } from '../../basics/shell';
 import { counted } from '../../basics/words';
 import { diskModels } from '../../disk/crashState';
-import { NoEvidence, PropertyFailure, type GoNodeOptions, type Reached } from '../../property';
+import {
+  NoEvidence,
+  PropertyFailure,
+  type GoNodeOptions,
+  type Plan,
+  type PlannedCluster,
+  type Reached,
+  type ValueArbitrary,
+} from '../../property';
 import {
   caveatsOf,
   checkMeasuredNode,
@@ -29,7 +37,6 @@ import { entryOf } from '../secretOptions';
 import { sweepOnThreads, type SweepSetup } from '../goNodes/nodeSweep';
 import { prepareNode } from '../../property/go/drawnNodes';
 import { linkOrders, oneOf } from '../../property/drawnCluster';
-import type { Plan, PlannedCluster, ValueArbitrary } from '../../property';
 
 export const SEEDS_DEFAULT = 100;
 /** The largest cluster to simulate: more than real clusters have. Cost grows quadratically. */

@@ -8,6 +8,7 @@ import type { MeasuredNode } from '../../property/go/drawnNodes';
 import { TestMistake } from '../../property/testMistake';
 import { enlargeThreadHeaps } from '../../runtime/heapRoom';
 import { resultsOnThreads } from '../../runtime/jobThreads';
+import { without } from '../../../chaos/plans/format/shapes';
 
 export interface SweepSetup {
   readonly node: MeasuredNode;
@@ -50,7 +51,7 @@ export function sweepOnThreads(setup: SweepSetup, control: SweepControl): Sweep 
   return async function* (planAt) {
     const longPlan = new Float64Array(new SharedArrayBuffer(2 * Float64Array.BYTES_PER_ELEMENT));
     // Arbitraries cannot cross threads. The node and each plan hold what was chosen for these.
-    const { count: _count, env: _env, links: _links, ...fixed } = setup.options;
+    const fixed = without(setup.options, 'count', 'env', 'links');
     const workerData: PlanWorkerData = { ...setup, options: fixed, longPlan };
     const options = { threads, module: join(__dirname, 'planWorker'), workerData, signal };
     const timer = setInterval(() => {
