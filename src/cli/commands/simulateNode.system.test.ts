@@ -45,12 +45,15 @@ describeWithGo('crucible simulate --node', (scratch) => {
     expect(Object.keys(faults)).toEqual(expect.arrayContaining(expected));
   });
 
-  it.each(['c5da816a', '48f0788a', '7bf058ca'])('replays the plan that %s stored', (version) => {
-    const { stdout, status } = simulate(
-      `--node docs/go/etcd --plan properties/stored/${version}/go-plan.json --json`,
-    );
-    expect([JSON.parse(stdout), status]).toMatchObject([{ verdict: 'ok' }, 0]);
-  });
+  it.each(['c5da816a', '48f0788a', '7bf058ca', '2581d118'])(
+    'replays the plan that %s stored',
+    (version) => {
+      const { stdout, status } = simulate(
+        `--node docs/go/etcd --plan properties/stored/${version}/go-plan.json --json`,
+      );
+      expect([JSON.parse(stdout), status]).toMatchObject([{ verdict: 'ok' }, 0]);
+    },
+  );
 
   it("finds hashicorp/raft's snapshot loop", () => {
     // The shard skips the 40 plans that pass before it.
