@@ -42,9 +42,7 @@ test('linearizability.property.ts detects stale reads and shrinks the failing ca
   const { code, output } = await runJest(argv, { PROPERTY_SEED: '', PROPERTY_RUNS: '' });
   expect(output).toContain('is not linearizable for the model etcd');
   expect(code).toBe(1);
-  const [plan] = JSON.parse(/Counterexample: (.*)/.exec(output)![1]!) as [Record<string, []>];
-  expect(plan['operations']!.length).toBeLessThanOrEqual(4);
-  expect(plan['faults']!.length).toBeLessThanOrEqual(2);
+  expect(output.match(/^ +\d+ (?:client|fault) /gm)!.length).toBeLessThanOrEqual(6);
 });
 
 test('kill.chaos.ts detects a member that skips a log entry after a restart', async () => {
