@@ -63,6 +63,21 @@ describeWithGo('a Go node', (scratch) => {
     await expect(pair).rejects.toThrow('failover cannot be checked: it needs three nodes');
   });
 
+  it('does not pass if a drawn cluster fails only while it is measured', async () => {
+    const operations = ['write', 'read'].map((f) => ({ f, argument: '1' }));
+    const checks = { progress: false };
+    const run = (MODE: string) => {
+      const drawn = { operations, cluster: { settings: { MODE } } };
+      return check('memory', {
+        checks,
+        examples: [...Array.from({ length: 20 }, () => ({ operations })), drawn],
+        numRuns: 21,
+      });
+    };
+    await run('disk');
+    await expect(run('never')).rejects.toThrow('failed while it was measured');
+  });
+
   it('is measured, however slow it is', async () => {
     const { electionMs, accepts } = (await measure('slow')).profile;
     expect(Math.floor(electionMs / 10_000)).toBe(2);

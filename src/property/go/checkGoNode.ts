@@ -34,6 +34,8 @@ export const PLANS_DEFAULT = 1000;
 /** Shrinking to the end takes thousands of runs, of which the first few hundred gain the most. */
 const SHRINK_RUNS_MAX = 400;
 const BURST_CLIENTS_MAX = 32;
+/** Drawn clusters are measured on other threads, from which only marks come back. */
+const MEASURED_DEFECT_MARK = 'a cluster failed while it was measured';
 const GUESSED_LEADER =
   'No node reports its "role", so the leader is guessed, and faults may be too short.';
 
@@ -143,8 +145,9 @@ function suspicionsOf(
 }
 
 function startOf(node: MeasuredNode): StartStore<GoCluster> {
-  const { idle, startupMs, statesPromises } = node.profile;
+  const { idle, startupMs, statesPromises, defect } = node.profile;
   return (world, plan, run) => {
+    if (defect !== undefined) run.mark(MEASURED_DEFECT_MARK);
     const cluster = new GoCluster(node, world, plan.seed, run, idle.heartbeats, statesPromises);
     const subject = subjectOf(cluster, node.profile, plan);
     // A fault at time 0 targets the first election. Other plans begin when there is a leader.
@@ -216,7 +219,13 @@ export async function checkMeasuredNode(
   const property = goProperty(node, options, steering);
   await check(property);
   const { defect } = node.profile;
-  if (defect !== undefined && options.path === undefined)
+  const { reached } = property.evidence;
+  if (options.path !== undefined) return reached;
+  if (defect !== undefined)
     throw new NoEvidence(`no plan failed, but while it was measured, ${defect}`);
-  return property.evidence.reached;
+  if (MEASURED_DEFECT_MARK in reached.marks) {
+    const advice = 'To see the cause, run with fixed values in place of the drawn ones';
+    throw new NoEvidence(`no plan failed, but ${MEASURED_DEFECT_MARK}. ${advice}`);
+  }
+  return reached;
 }
