@@ -42,7 +42,8 @@ test('linearizability.property.ts detects stale reads and shrinks the failing ca
   const { code, output } = await runJest(argv, { PROPERTY_SEED: '', PROPERTY_RUNS: '' });
   expect(output).toContain('is not linearizable for the model etcd');
   expect(code).toBe(1);
-  expect(output.match(/^ +\d+ (?:client|fault) /gm)!.length).toBeLessThanOrEqual(6);
+  expect(output.match(/^ +\d+ client /gm)!.length).toBeLessThanOrEqual(4);
+  expect(output.match(/^ +\d+ fault /gm)?.length ?? 0).toBeLessThanOrEqual(2);
 });
 
 test('kill.chaos.ts detects a member that skips a log entry after a restart', async () => {
