@@ -26,7 +26,7 @@ class RaftNode {
     return response;
   }
 
-  /** Handles an RPC. The response may be a promise in Raft's sense, so it waits for the disk. */
+  /** Handles an RPC. The response may grant a vote or acknowledge entries, so it waits for the disk. */
   async handle(request, from) {
     this.learnTerm(request.term);
     const isCurrent = request.term === this.term;

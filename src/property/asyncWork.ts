@@ -1,6 +1,6 @@
 /**
  * Notices when nodes start async work. Waiting for promises after each event would make the runs
- * of synchronous nodes several times slower, so a run waits only once it has seen such work.
+ * of synchronous nodes slower, so a run waits only once it has seen such work.
  */
 
 import { createHook } from 'node:async_hooks';

@@ -57,7 +57,7 @@ interface ClusterChoices {
   readonly settings?: ValueArbitrary<object> | undefined;
 }
 
-/** Returns undefined for a test that draws nothing, whose seeds so keep their plans. */
+/** Returns undefined for a test that draws nothing, so that its seeds keep their plans. */
 export function clustersOf(choices: ClusterChoices): Arbitrary<PlannedCluster> | undefined {
   const { count, links, settings } = choices;
   if (settings !== undefined) requireArbitraries({ settings });
