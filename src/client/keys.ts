@@ -61,8 +61,12 @@ export function namespaceOf(prefix: string, revisionOffset = 0): Namespace {
     fromStore: {
       // A key outside the prefix keeps its full name, so that the checker notices it.
       key: (key) => (key.startsWith(prefix) ? key.slice(prefix.length) : key),
-      // 0 means "no revision", so a real revision that the offset would turn into 0 becomes -1.
-      revision: (revision) => revision - revisionOffset || (revision > 0 ? -1 : 0),
+      revision: (revision) => withoutOffset(revision, revisionOffset),
     },
   };
+}
+
+/** 0 means "no revision", so a real revision that the offset would turn into 0 becomes -1. */
+export function withoutOffset(revision: number, offset: number): number {
+  return revision - offset || (revision > 0 ? -1 : 0);
 }

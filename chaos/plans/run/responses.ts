@@ -120,7 +120,8 @@ function symptomOfHeader(
 ): Symptom | undefined {
   if (actual === expected) return undefined;
   if (keyRequests.includes(request.f)) {
-    const isRead = request.f === 'range' && actual > 0;
+    // A revision from before the start of the plan is negative.
+    const isRead = request.f === 'range' && actual !== 0;
     if (isRead && request.value.serializable && actual < expected) return undefined;
     if (hasGaps && (actual > expected || (options.isKubernetes && request.f.startsWith('range'))))
       return undefined;

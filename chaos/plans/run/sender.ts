@@ -25,6 +25,7 @@ import {
   type RequestOutcome,
 } from '../../../src/client';
 import { getsProgressRequests } from '../../../src/client/progressSupport';
+import { withoutOffset } from '../../../src/client/keys';
 import { mapOutcome } from '../../../src/client/outcome';
 import { mapFields, op, type EtcdRequest, type OutputOf } from '../../../src/history';
 import { hasResponse } from '../../stage';
@@ -99,7 +100,7 @@ export class Sender {
       fromStore: {
         key: (key) => (key.startsWith(prefix) ? key.slice(prefix.length) : key),
         lease: (id) => String(BigInt(id) - leaseOffset),
-        revision: (revision) => revision - this.revisionOffset,
+        revision: (revision) => withoutOffset(revision, this.revisionOffset),
       },
     };
   }

@@ -165,7 +165,7 @@ export class Watches implements Disposable {
     options: RequestOptions,
   ): Promise<RequestOutcome<object>> {
     const { namespace, isKubernetes } = this.scene.sender;
-    const { toStore, fromStore } = namespace;
+    const { toStore } = namespace;
     const value = isKubernetes ? await this.asKubernetesSends(request, options) : request.value;
     const stream = this.streamFor(options, request.value);
     stream.call.resume();
@@ -179,7 +179,7 @@ export class Watches implements Disposable {
       else if (response.canceled)
         outcome = { type: 'fail', code: 'aborted', error: response.cancelReason };
       else {
-        const revision = fromStore.revision!(fromInt64(response.header?.revision ?? 0n));
+        const revision = this.revisionOf(response.header?.revision);
         const start = value.revision || revision + 1;
         const id = response.watchId;
         this.all.push({
@@ -239,6 +239,11 @@ export class Watches implements Disposable {
     return stream;
   }
 
+  /** A watch may start right after the revision before the plan, so 0 is a real revision here. */
+  private revisionOf(inStore = 0n): number {
+    return fromInt64(inStore) - this.scene.sender.namespace.toStore.revision!(0);
+  }
+
   private receive(stream: Stream, response: WatchResponse): void {
     stream.audit.observe(response);
     if (response.created) return stream.creations.shift()?.(response);
@@ -247,8 +252,7 @@ export class Watches implements Disposable {
     for (const watch of this.all) {
       const isAddressed = watch.stream === stream && [-1n, watch.id].includes(watchId);
       if (!isAddressed || watch.cancellation || watch.isUnwatched) continue;
-      const revisionOf = (at = 0n): number => fromStore.revision!(fromInt64(at));
-      const first = events[0] && revisionOf(events[0].kv?.modRevision);
+      const first = events[0] && this.revisionOf(events[0].kv?.modRevision);
       if (first && first === watch.events.at(-1)?.kv.mod && !watch.isIncomplete)
         watch.splitRevision ??= first;
       if (watchId === watch.id) watch.isIncomplete = response.fragment;
@@ -260,10 +264,13 @@ export class Watches implements Disposable {
           ...mapFields(pairs, fromStore),
         });
       }
-      const compacted = compactRevision > 0n ? revisionOf(compactRevision) : 0;
+      const compacted = compactRevision > 0n ? this.revisionOf(compactRevision) : 0;
       if (canceled) watch.cancellation = { reason: cancelReason, compacted };
       else if (events.length === 0)
-        watch.marks.push({ revision: revisionOf(header?.revision), count: watch.events.length });
+        watch.marks.push({
+          revision: this.revisionOf(header?.revision),
+          count: watch.events.length,
+        });
     }
   }
 }
