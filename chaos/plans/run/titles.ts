@@ -83,7 +83,7 @@ type Titled = Pick<Failure, 'kind' | 'symptom'> & { readonly sent?: Request | un
 
 function factOf({ kind, symptom, sent }: Titled): string {
   const [family = '', subject = ''] = symptom.split(/:(.*)/);
-  const part = subject.replaceAll('-', ' ');
+  const part = subject === 'members' ? 'member list' : subject.replaceAll('-', ' ');
   if (family === 'diverged' && kind !== kinds.hashes)
     return `Replicas diverged: members differ in their ${part}`;
   if (family === 'changed' && kind === kinds.changedByRestart)
