@@ -67,11 +67,14 @@ function byRank(a: CheckFailure, b: CheckFailure): number {
     Number(certainIssueOf(one)?.isIntended ?? false);
   const persists = ({ finding }: CheckFailure): number =>
     Number((finding.crash?.afterRestart ?? 'serves') !== 'serves');
+  const isRegression = ({ property }: CheckFailure): number =>
+    Number(property.trial?.outcome === 'regression');
   return (
     Number(a.property.known !== undefined) - Number(b.property.known !== undefined) ||
     isIntended(a) - isIntended(b) ||
     Number('breaks' in b.finding) - Number('breaks' in a.finding) ||
     bySeverity(a.finding, b.finding) ||
+    isRegression(b) - isRegression(a) ||
     lostWrites(b) - lostWrites(a) ||
     persists(b) - persists(a)
   );

@@ -50,3 +50,12 @@ it('findings that are accepted for different reasons stay joined', () => {
   const accepted = [byKill, ...consequences].map((one) => ({ ...one, known: one.id }));
   expect(diagnose(reportWith(...accepted))).toHaveLength(1);
 });
+
+it('a regression comes before other findings of its kind, but after more severe ones', () => {
+  const [other, stale] = [failure('other', 'stale'), failure('new', 'stale')];
+  const tally = { runs: 6, failures: 6 };
+  const counts = { target: tally, baseline: { ...tally, failures: 0 } };
+  const trial = { ...stale.finding!, ...counts, outcome: 'regression' } as const;
+  const causes = diagnose(reportWith(other, { ...stale, trial }, byPower));
+  expect(causes.map(({ signature }) => signature)).toEqual(['sweep', 'new', 'other']);
+});

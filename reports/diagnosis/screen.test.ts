@@ -57,7 +57,7 @@ describe('a failing run', () => {
     const trial = { signature: 'count', outcome: 'regression' };
     expect(listOf(...small, finding('api', 'count', { trial }), finding('data', 'loss'))).toEqual([
       '1  DATA       loss',
-      '4  API        Regression: count',
+      '2  API        Regression: count',
       '   API        2 smaller deviations from the documented API',
     ]);
   });
