@@ -106,8 +106,9 @@ function comparedResult(
   const evidence = { counts: { plans: parts, responses: facts, findings: trials.length } };
   const untried = trials.filter(({ outcome }) => outcome === 'untried');
   const reasons = [
-    untried.length > 0 &&
-      `${counted(untried.length, 'finding')} could not be compared: ${untried[0]!.reason}`,
+    ...[...groupBy(untried, ({ reason }) => reason)].map(
+      ([reason, { length }]) => `${counted(length, 'finding')} could not be compared: ${reason}`,
+    ),
     doubt,
   ].filter(Boolean);
   if (reasons.length > 0) return inconclusive(comparedCheck, evidence, reasons.join('; '));

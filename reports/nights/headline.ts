@@ -119,9 +119,9 @@ export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline
       ? []
       : [`${counted(ongoing.length, 'earlier finding')} on ${targetsOf(ongoing)}`];
   const otherLines = (inconclusiveCount: number): readonly string[] => [
-    ...(fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : []),
-    ...reasonLines(nightly),
     ...countLine(inconclusiveCount, 'inconclusive check'),
+    ...reasonLines(nightly),
+    ...(fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : []),
     ...countLine(total('known'), 'known failure'),
     ...quotaForecasts(nightly.nights),
   ];

@@ -113,6 +113,12 @@ it('the message says why checks were inconclusive, and what to do', () => {
   );
 });
 
+it('the reason follows the count of inconclusive checks in a night with a finding too', () => {
+  const open = inconclusive({ ...check, id: 'kill/cases' }, {}, 'the disk is full');
+  const { message } = lastNightOf(testOf(1, '--a', regression, open));
+  expect(message).toContain('1 inconclusive check\nReason: the disk is full');
+});
+
 it('a change of flags names only those that differ', () => {
   expect(describeChange('flags: --a=1 --b=2 --c → --b=2 --a=3 --d')).toBe(
     '--a=1 → --a=3, removed --c, added --d',

@@ -62,9 +62,8 @@ it('the nightly chat message says what was tested, and why a night did not run',
     rmSync(folder, { recursive: true });
     return message;
   };
-  expect(messageFor('etcd')).toMatch(
-    /^Nightly test of a temporary cluster, not of prod itself: .*\nReason: m1 exited bad flag\n/,
-  );
+  expect(messageFor('etcd')).toMatch(/^Nightly test of a temporary cluster, not of prod itself: /);
+  expect(messageFor('etcd')).toMatch(/^.*\n1 inconclusive check\nReason: m1 exited bad flag\n/);
   expect(messageFor('endpoints')).toMatch(/^Nightly test of prod: /);
 });
 
