@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
 
-import { openBuild, Turns, type OpenedBuild } from '../chaos/baseline/openBuild';
+import { openBuild, type OpenedBuild } from '../chaos/baseline/openBuild';
 import { fieldsThatDiffer } from '../chaos/record/differences';
 import { Recording, type Part, type PartContext } from '../chaos/record/facts';
 import { planParts } from '../chaos/record/parts/plans';
@@ -23,6 +23,7 @@ import type { Plan } from '../chaos/plans/format/plan';
 import { isSelfExplaining, type Symptom } from '../chaos/plans/format/symptoms';
 import type { Failure } from '../chaos/plans/run/failure';
 import type { Ground } from '../chaos/plans/run/ground';
+import { Turns } from '../chaos/schedule/limiter';
 import { Random } from '../chaos/stage/random';
 import { CASES_DEFAULT } from '../chaos/searches/explore/explore';
 import { groupBy } from '../src/basics/lists';

@@ -15,7 +15,7 @@ import { Worker } from 'node:worker_threads';
 
 import { diagnose } from '../reports';
 import { checkIdOf } from '../reports/checkNames';
-import type { StoredResult } from '../reports/writers/json';
+import type { StoredResult } from '../reports/resultFile';
 import { sum } from '../src/basics/lists';
 import { median } from './server/figures';
 

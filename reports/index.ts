@@ -48,6 +48,7 @@ export { apiMarkdown, apiPage, apiText, type ApiTable } from './apiTable';
 export { answers, type ApiResult, type ApiSource, type ApiTableRow } from './apiRows';
 export { packageDirectory } from '../src/runtime/packageDirectory';
 export { mergeRuns } from './mergeRuns';
+export { writeAmongRuns } from './nights/writeAmongRuns';
 export { writeNights } from './nights/writeNights';
 export { diagnose } from './diagnosis/diagnose';
 export { commandLineOf, withOptions } from './invocation';

@@ -8,10 +8,10 @@ import type * as Secrets from '../src/runtime/secrets';
 import { targetLabel } from './checkNames';
 import { diagnose } from './diagnosis/diagnose';
 import type * as Masking from './maskedResult';
+import { parseResultJson } from './resultFile';
 import { overallVerdict, type RunReport } from './runReport';
 import { plansOfRun } from './storedPlans';
 import { wordsIn } from './testing';
-import { parseResultJson } from './writers/json';
 
 function maskingOf(values: readonly string[]): typeof Masking {
   jest.resetModules();

@@ -29,6 +29,7 @@ import { bucketsOf, percentile } from './buckets';
 import { encodeColumns, lanesOf } from './columns';
 import { describeCompletion, describeInvocation } from './describe';
 import { countDuringFaults, faultWindows } from './faultWindows';
+import { writeAmongRuns } from './nights/writeAmongRuns';
 import { sampleHistory, sampleReport } from './testing';
 import { writeHtml } from './writers/html';
 import { writeJunit } from './writers/junit';
@@ -357,7 +358,7 @@ describe('stored runs', () => {
 
   it('can be read back and written again', async () => {
     const directory = createRunDirectory(root, new Date(0));
-    const paths = writeReports(sampleReport(), directory, { amongRuns: true });
+    const paths = writeReports(sampleReport(), directory);
     const report = await readRun(directory);
     expect(report.properties).toEqual(sampleReport().properties);
     expect(report.histories[0]?.history.operations).toHaveLength(5);
@@ -372,7 +373,7 @@ describe('stored runs', () => {
     const older = createRunDirectory(root, new Date(0));
     const newer = createRunDirectory(root, new Date(1_000));
     for (const directory of [older, newer]) {
-      writeReports(sampleReport(), directory, { amongRuns: true });
+      writeAmongRuns(sampleReport(), directory);
     }
     const unfinished = createRunDirectory(root, new Date(2_000));
     expect(unfinished).not.toBe(newer);

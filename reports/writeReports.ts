@@ -1,16 +1,15 @@
 /** Writes all report files of a run into its directory, and reads a stored run back. */
 import { createReadStream, existsSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 
 import { createReader, encodeHistory, type History } from '../src/history';
 import { maskedResult } from './maskedResult';
+import { type StoredResult, parseResultJson } from './resultFile';
 import type { RunReport } from './runReport';
-import { writeNights } from './nights/writeNights';
-import { updateLatestLink } from './runs';
 import { writeAtomically } from './writeAtomically';
 import { writeBugReports } from './writers/bugReport';
 import { writeHtml } from './writers/html';
-import { parseResultJson, writeJson, type StoredResult } from './writers/json';
+import { writeJson } from './writers/json';
 import { writeJunit } from './writers/junit';
 import { writeMarkdown } from './writers/markdown';
 import { shellWord } from '../src/basics/shell';
@@ -20,11 +19,6 @@ export const documentNames = ['result.json', 'junit.xml', 'summary.md', 'index.h
 
 export type DocumentName = (typeof documentNames)[number];
 
-export interface WriteReportsOptions {
-  /** Whether to also update `latest` and the index page in the parent directory. Default false. */
-  readonly amongRuns?: boolean;
-}
-
 /**
  * Writes result.json, junit.xml, summary.md, index.html, the bug reports, and any new histories.
  * @returns the absolute path of each report file.
@@ -32,7 +26,6 @@ export interface WriteReportsOptions {
 export function writeReports(
   run: RunReport,
   directory: string,
-  options: WriteReportsOptions = {},
 ): Readonly<Record<DocumentName, string>> {
   const report = maskedResult(run);
   const root = resolve(directory);
@@ -53,10 +46,6 @@ export function writeReports(
   } satisfies Record<DocumentName, (report: RunReport) => string>;
   for (const [name, write] of Object.entries(writers))
     writeAtomically(join(root, name), write(storedReport));
-  if (options.amongRuns) {
-    updateLatestLink(root);
-    writeNights(dirname(root));
-  }
   const paths = documentNames.map((name) => [name, join(root, name)] as const);
   return Object.fromEntries(paths) as Record<DocumentName, string>;
 }

@@ -17,10 +17,11 @@ import { BASELINE_SECONDS_MIN, shares, stageShares, type TimeLeft } from '../run
 import type { Build } from '../run/build';
 import { collect } from '../run/collect';
 import type { Suite } from '../run/select';
+import { type Side, type Pair, otherSide } from '../run/sides';
 import { runTests, type Repeatable, type SessionOptions, type Tested } from '../run/test';
-import { OutOfTime } from '../stage/errors';
 import { withoutUsers } from '../targets/makeTarget';
-import { blameBaseline, otherSide, type OpenedBuild, type Pair, type Side } from './openBuild';
+import { OutOfTime } from '../waits/errors';
+import { blameBaseline, type OpenedBuild } from './openBuild';
 import { rerunner, type Rerun } from './reruns';
 import { compareRecordsOf, type RecordOutcome } from './recordComparison';
 import { notComparedResult, withComparison } from './results';

@@ -5,21 +5,11 @@ import { join } from 'node:path';
 import type { TargetReport } from '../../reports';
 import { isInternalError } from '../../src/basics/internalError';
 import { UsageError } from '../../src/runtime/command/usageError';
-import { thisMachine } from '../waits/machine';
 import type { ProfileName } from '../workloads/profile';
-import { Admission, SAMPLE_MS } from '../schedule/admission';
 import { runTest, type MakeCluster } from '../stage';
 import { Ground } from '../plans/run/ground';
 import { survey, type Survey } from '../plans/draw/survey';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
-import { pause, settleAll } from '../waits/wait';
-
-export type Side = 'target' | 'baseline';
-export type Pair<T> = Readonly<Record<Side, T>>;
-
-export function otherSide(side: Side): Side {
-  return side === 'target' ? 'baseline' : 'target';
-}
 
 export interface OpenedBuild extends Survey {
   readonly report: TargetReport;
@@ -87,49 +77,4 @@ export function blameBaseline(signal: AbortSignal): (error: Error) => never {
     if (isInternalError(error) || signal.aborted) throw error;
     throw new UsageError(`--baseline: ${error.message}`);
   };
-}
-
-/** Starts work in the order of arrival, and runs as much at once as the machine has room for. */
-export class Turns {
-  private readonly admission: Admission;
-  private queue: Promise<void> = Promise.resolve();
-  private runningCount = 0;
-  private workEnd = new AbortController();
-
-  constructor(
-    machine = thisMachine(),
-    private readonly runningMax = Infinity,
-  ) {
-    this.admission = new Admission(machine);
-  }
-
-  async take<T>(work: () => Promise<T>): Promise<T> {
-    await (this.queue = this.queue.then(() => this.admit()));
-    try {
-      return await work();
-    } finally {
-      this.runningCount -= 1;
-      this.workEnd.abort();
-    }
-  }
-
-  private async admit(): Promise<void> {
-    const hasRoom = (count: number): boolean =>
-      count < this.runningMax && this.admission.admitsCase(count);
-    while (this.runningCount > 0 && !hasRoom(this.runningCount)) {
-      this.workEnd = new AbortController();
-      await pause(SAMPLE_MS, this.workEnd.signal);
-    }
-    this.runningCount += 1;
-  }
-}
-
-/** Waits for all work, so that no cluster is left behind. Errors after the signal are expected. */
-export async function allSettled(
-  work: readonly Promise<unknown>[],
-  signal: AbortSignal,
-): Promise<void> {
-  await settleAll(work).catch((error: unknown) => {
-    if (!signal.aborted) throw error;
-  });
 }

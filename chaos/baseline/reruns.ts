@@ -3,10 +3,11 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { PropertyResult } from '../../reports';
+import type { Side, Pair } from '../run/sides';
+import { Turns } from '../schedule/limiter';
 import type { Machine } from '../waits/machine';
 import type { Build } from '../run/build';
 import { runTests, silence, type Settings, type Test } from '../run/test';
-import { Turns, type Pair, type Side } from './openBuild';
 
 /** Returns the results of the rerun with this number. All failures of a test share its reruns. */
 export type Rerun = (side: Side, test: Test, number: number) => Promise<readonly PropertyResult[]>;

@@ -7,6 +7,8 @@ import { failed, type PropertyResult } from '../../reports';
 import type { Trial } from '../../reports/changes';
 import { checkIdOf, placeOf } from '../../reports/checkNames';
 import { isRefuted, listedDefectOf, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import { type Side, type Pair, otherSide, trialOf } from '../run/sides';
+import { Turns, allSettled } from '../schedule/limiter';
 import type { Machine } from '../waits/machine';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
@@ -27,7 +29,7 @@ import {
 } from '../run/compare';
 import { situationsTest } from '../run/kinds/situations';
 import type { Repeatable } from '../run/test';
-import { allSettled, otherSide, Turns, type OpenedBuild, type Pair, type Side } from './openBuild';
+import type { OpenedBuild } from './openBuild';
 import type { Rerun } from './reruns';
 
 export interface TrialOptions {
@@ -272,21 +274,6 @@ export class Trials {
       ? { ...trial, reason: `the baseline's release has the race ${issue}` }
       : trial;
   }
-}
-
-export function trialOf(
-  { signature, title }: Pick<Finding, 'signature' | 'title'>,
-  finder: Side,
-  { outcome, own, other }: Compared,
-  doubt?: string,
-): Trial {
-  const trial = { signature, title, target: other, baseline: other, [finder]: own };
-  if (outcome === 'both') return { ...trial, outcome };
-  if (outcome === 'only')
-    return { ...trial, outcome: finder === 'target' ? 'regression' : 'fixed' };
-  const reason = doubt ?? 'its runs were too few to tell whether the builds differ';
-  // A failure of the target may be a regression, so the run has no verdict.
-  return { ...trial, reason, outcome: finder === 'target' ? 'untried' : 'undecided' };
 }
 
 /** A crash is a failure of its own, even if another failure led to it. */

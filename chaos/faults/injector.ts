@@ -1,9 +1,9 @@
 /** Injects and heals faults for the nemesis and for tests, records each phase, and counts them. */
 import { MachineBusy } from '../waits/clock';
 import type { HistoryRecorder } from '../../src/history';
-import { chaosDefaults } from '../runners/options';
 import type { Random } from '../stage/random';
 import type { RunningCluster } from '../targets/target';
+import { HEAL_LIMIT_MS } from '../waits/service';
 import type { Fault, HealedOptions } from './fault';
 
 export interface InjectorOptions {
@@ -45,7 +45,7 @@ export class Injector {
     this.random = random;
     // Use a separate signal, because recovery must be verified even after the test is aborted.
     this.healOptions = {
-      limitMs: healLimitMs ?? chaosDefaults.healLimitMs,
+      limitMs: healLimitMs ?? HEAL_LIMIT_MS,
       signal: recoverySignal,
     };
   }

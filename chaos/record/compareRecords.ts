@@ -6,8 +6,8 @@
 import { isFailedRow } from '../../reports/apiRows';
 import type { RecordSummary } from '../../reports/changes';
 import { groupBy } from '../../src/basics/lists';
-import { Turns } from '../baseline/openBuild';
 import { compareBuilds, hasRecurred, type Compared, type Role, type Tallies } from '../run/compare';
+import { Turns } from '../schedule/limiter';
 import type { Machine } from '../waits/machine';
 import { settleAll } from '../waits/wait';
 import { changesOf, type Change, type Decided } from './changes';

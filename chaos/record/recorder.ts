@@ -4,14 +4,14 @@ import { join } from 'node:path';
 
 import { getOrInsert } from '../../models/lookups';
 import { isInternalError } from '../../src/basics/internalError';
-import type { OpenedBuild } from '../baseline/openBuild';
-import type { Build } from '../run/build';
-import type { Settings } from '../run/test';
-import { stopReasonOf, Unsupported } from '../stage';
+import type { OpenedBuild, BuildOptions } from '../baseline/openBuild';
+import { stopReasonOf, Unsupported, type MakeCluster } from '../stage';
+import type { TargetChoice } from '../targets/makeTarget';
 import { isNotCapable, TargetError } from '../targets/target';
+import type { Validated, ValidateOptions } from '../validate/validate';
 import { MachineBusy } from '../waits/clock';
 import { settleAll } from '../waits/wait';
-import { Recording, type Fact, type Part } from './facts';
+import { Recording, type Fact, type Part, type PartContext } from './facts';
 import { withoutNumbers } from './observe';
 
 /** A part waits for most of its time. */
@@ -19,13 +19,24 @@ const CLUSTERS_PER_CORE = 5;
 /** This process would be the bottleneck of any more. */
 const CLUSTERS_MAX = 12;
 
+/** What a record needs of a build. */
+export interface RecordedBuild {
+  readonly choice: TargetChoice;
+  /** Describes a cluster, to learn what it can do. */
+  readonly makeCluster: MakeCluster;
+  /** Prepares the build for running plans. @throws the error that keeps it from starting. */
+  open(options: BuildOptions): Promise<OpenedBuild>;
+  table(options: Omit<ValidateOptions, 'cluster'> & BuildOptions): Promise<Validated>;
+  record(part: Part, recording: Recording, context: PartContext): Promise<void>;
+}
+
 export class Recorder {
   private readonly firsts = new Map<string, Promise<Recording>>();
   private runCount = 0;
 
   constructor(
-    private readonly build: Build,
-    private readonly place: Pick<Settings, 'profile' | 'directory' | 'signal' | 'onTarget'>,
+    private readonly build: RecordedBuild,
+    private readonly place: BuildOptions & Pick<ValidateOptions, 'onTarget'>,
     private opened?: OpenedBuild | Promise<OpenedBuild>,
   ) {}
 

@@ -1,8 +1,9 @@
 /** A build of a store. It is the runner's only way to a cluster, so a fake can replace it. */
 import type { CheckResult } from '../../reports';
 import { API_SERVER_TEST_NAME, apiServerTest } from '../apiserver/apiServerTest';
-import { openBuild, type BuildOptions, type OpenedBuild } from '../baseline/openBuild';
+import { openBuild } from '../baseline/openBuild';
 import { faultsFor } from '../faults/faults';
+import type { RecordedBuild } from '../record/recorder';
 import type { ChaosOptions, ChaosResult } from '../runners/options';
 import { runScenario, type ScenarioOptions, type ScenarioRun } from '../runners/runScenario';
 import type { Scenario } from '../runners/scenario';
@@ -13,14 +14,8 @@ import type { Slot } from '../schedule/job';
 import { checkRequests, type RequestsOptions } from '../searches/requests/requests';
 import { hasTag, type MakeCluster } from '../stage';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
-import {
-  clustersOf,
-  validateFully,
-  type Validated,
-  type ValidateOptions,
-} from '../validate/validate';
+import { clustersOf, validateFully, type ValidateOptions } from '../validate/validate';
 import { workloads } from '../workloads';
-import type { Part, PartContext, Recording } from '../record/facts';
 
 export interface WorkloadOptions extends Omit<ChaosOptions, 'target' | 'workload' | 'faults'> {
   /** Default 3. */
@@ -33,14 +28,7 @@ export interface WorkloadOptions extends Omit<ChaosOptions, 'target' | 'workload
   readonly report: Slot['report'];
 }
 
-export interface Build extends AsyncDisposable {
-  readonly choice: TargetChoice;
-  /** Describes a cluster, to learn what it can do. */
-  readonly makeCluster: MakeCluster;
-  /** Prepares the build for running plans. @throws the error that keeps it from starting. */
-  open(options: BuildOptions): Promise<OpenedBuild>;
-  table(options: Omit<ValidateOptions, 'cluster'> & BuildOptions): Promise<Validated>;
-  record(part: Part, recording: Recording, context: PartContext): Promise<void>;
+export interface Build extends RecordedBuild, AsyncDisposable {
   requests(options: RequestsOptions): Promise<readonly CheckResult[]>;
   workload(name: string, options: WorkloadOptions): Promise<ChaosResult>;
   scenario(scenario: Scenario, options: Omit<ScenarioOptions, 'makeCluster'>): Promise<ScenarioRun>;

@@ -6,12 +6,12 @@ import {
   type RunReport,
   type TargetReport,
 } from '../../reports';
+import type { EarlierDefects } from '../plans/triage/earlier';
 import type { Machine } from '../waits/machine';
 import type { ChaosResult } from '../runners/options';
 import type { ProfileName } from '../workloads/profile';
 import type { Job, Slot } from '../schedule/job';
 import { Scheduler } from '../schedule/scheduler';
-import type { EarlierDefects } from '../stage/test';
 import type { Validated } from '../validate/validate';
 import type { Build } from './build';
 

@@ -2,6 +2,7 @@
 import type { FaultKind, NamedHistory, CheckResult, Series, TargetReport } from '../../reports';
 import type { Fault } from '../faults/fault';
 import type { Cluster } from '../targets/target';
+import { HEAL_LIMIT_MS } from '../waits/service';
 import type { Workload } from '../workloads';
 
 export interface ChaosProgress {
@@ -86,6 +87,6 @@ export const chaosDefaults = {
   watchers: 3,
   pauseMs: 10,
   timeoutMs: 1_000,
-  healLimitMs: 30_000,
+  healLimitMs: HEAL_LIMIT_MS,
   checkLimitMs: 60_000,
 } as const;

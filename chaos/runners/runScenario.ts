@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 
 import { inconclusive, requireEvidence, type CheckResult } from '../../reports';
+import type { EarlierDefects } from '../plans/triage/earlier';
 import type { ChaosResult } from './options';
 import {
   hasTag,
@@ -17,7 +18,7 @@ import { TargetError, type Cluster } from '../targets/target';
 import type { LongTest, Scenario } from './scenario';
 import { MIB } from '../../src/basics/sizes';
 
-export interface ScenarioOptions extends RunTestOptions {
+export interface ScenarioOptions extends RunTestOptions<EarlierDefects> {
   readonly directory: string;
 }
 

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../reports';
 import { groupBy } from '../../src/basics/lists';
 import { counted, listed } from '../../src/basics/words';
+import type { EarlierDefects } from '../plans/triage/earlier';
 import { beside } from '../waits/quiet';
 import { Random } from '../stage/random';
 import type { Budget, Job, Slot } from '../schedule/job';
@@ -28,7 +29,10 @@ import { HANG_SIGNATURE, runSituation, type SituationRun } from './situationRun'
 import { Timeouts } from './timeouts';
 import { FOLLOW_UP_RUNS } from '../run/budget';
 
-export interface SituationsOptions extends Omit<RunTestOptions, 'seconds' | 'onProgress'> {
+export interface SituationsOptions extends Omit<
+  RunTestOptions<EarlierDefects>,
+  'seconds' | 'onProgress'
+> {
   readonly situations: readonly Situation[];
   readonly directory: string;
   /**

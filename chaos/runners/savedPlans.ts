@@ -13,6 +13,7 @@ import { shortened } from '../../src/basics/words';
 import { crashFinding } from '../checks/crash';
 import { planAsRun, type CaseResult } from '../plans/run/caseResult';
 import { clusterOptionsFor, transferMsOf } from '../plans/run/needs';
+import type { SearchContext } from '../plans/triage/earlier';
 import { profiles } from '../workloads/profile';
 import {
   hasTag,
@@ -24,7 +25,6 @@ import {
   withoutProof,
   type ProvenFinding,
   type Stage,
-  type TestContext,
   type TestVerdict,
 } from '../stage';
 import { withSnapshotProof } from '../stage/gauges/snapshotLog';
@@ -180,7 +180,7 @@ async function runSections(
   saved: Saved,
   { cluster, steps: planned }: Plan,
   first: Stage,
-  context: TestContext,
+  context: SearchContext,
 ): Promise<TestVerdict> {
   const isKubernetes = !profiles[context.profile].usesFullApi;
   const all = first.cluster.capabilities.has('fileCalls')

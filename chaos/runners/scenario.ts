@@ -1,12 +1,13 @@
 /** A scenario is one long test, or a few related ones, that `crucible chaos` runs by name. */
 import { findingOf, type FindingDetails, type Check } from '../../models';
 import { inconclusive, passed, failed, type CheckResult, type Evidence } from '../../reports';
+import type { EarlierDefects } from '../plans/triage/earlier';
 import type { ClusterTest } from '../stage';
 
 const LINES_MAX = 20;
 
 /** A test of a scenario. It reports several checks, and its history goes into the report. */
-export type LongTest = ClusterTest<readonly CheckResult[]>;
+export type LongTest = ClusterTest<readonly CheckResult[], EarlierDefects>;
 
 export interface Scenario extends Pick<LongTest, 'name' | 'promise'> {
   /** The tests in run order. If the first cannot start its cluster, the rest are not run. */

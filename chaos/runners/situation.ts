@@ -1,7 +1,8 @@
 /** A situation is a short, targeted test on its own cluster, reported as a single check. */
 import { defineCheck, type Check, type CheckDefinition, type Trigger } from '../../models/check';
 import { findingKinds } from '../../models/findingKinds';
-import type { ClusterTest, FailVerdict } from '../stage';
+import type { EarlierDefects } from '../plans/triage/earlier';
+import type { ClusterTest, FailVerdict, TestVerdict } from '../stage';
 import type { Cluster } from '../targets/target';
 
 /** How a test's failure is reported, unless its `violation` gives another kind or title. */
@@ -13,7 +14,7 @@ export interface FailureMeaning extends Pick<
   readonly trigger: Trigger;
 }
 
-export interface Situation extends ClusterTest, FailureMeaning {
+export interface Situation extends ClusterTest<TestVerdict, EarlierDefects>, FailureMeaning {
   /** How often a test that passes is run, because its steps race with the store. Default 1. */
   readonly runs?: number;
   /** Whether a run reproduces its own failure, so that no second one is needed. Default false. */

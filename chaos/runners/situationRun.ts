@@ -8,6 +8,7 @@ import { comparisonLines } from '../../reports';
 import { isInternalError } from '../../src/basics/internalError';
 import type { Operation } from '../../src/history';
 import { crashFinding, crashOf } from '../checks/crash';
+import type { EarlierDefects } from '../plans/triage/earlier';
 import { Random } from '../stage/random';
 import { denial } from '../reproduce/correct';
 import { offenceOfCrash, scriptOf } from '../reproduce/script';
@@ -20,7 +21,6 @@ import {
   Unsupported,
   violation,
   type FailVerdict,
-  type ClusterTest,
   type TestRun,
   type TestVerdict,
   type MakeCluster,
@@ -63,7 +63,7 @@ const EXIT_NOTICE_MS = 100;
 export async function runSituation(
   situation: Situation,
   attempt: number,
-  options: RunTestOptions & { readonly directory: string },
+  options: RunTestOptions<EarlierDefects> & { readonly directory: string },
 ): Promise<SituationRun> {
   const { name } = situation;
   const startMs = performance.now();
@@ -124,8 +124,8 @@ function pickUpgradedCount(random: Random, memberCount = 3): number {
 }
 
 /** Wraps a test with follow-up checks (e.g. for a hang) that run before the cluster stops. */
-function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>): ClusterTest {
-  const run: ClusterTest['run'] = async (stage, context) => {
+function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>): Situation {
+  const run: Situation['run'] = async (stage, context) => {
     try {
       let judgement = await situation.run(stage, context);
       // A search has checked each of its attempts by itself, and knows how many it has made.

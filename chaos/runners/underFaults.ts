@@ -56,10 +56,10 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
 }
 
 /** Like `runChaos`, but for any test in place of a workload. */
-export async function runUnderFaults(
-  test: ClusterTest<readonly CheckResult[]>,
+export async function runUnderFaults<Earlier>(
+  test: ClusterTest<readonly CheckResult[], Earlier>,
   target: Cluster,
-  options: Omit<RunTestOptions, 'makeCluster'>,
+  options: Omit<RunTestOptions<Earlier>, 'makeCluster'>,
 ): Promise<ChaosResult> {
   const run = await runTest(test, { ...options, makeCluster: () => Promise.resolve(target) });
   if (run.stop === undefined) return run.stage.result(run.result);

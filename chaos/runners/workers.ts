@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { findingKinds } from '../../models';
 import type { TargetReport } from '../../reports';
+import type { EarlierDefects } from '../plans/triage/earlier';
 import { usableCores } from '../waits/machine';
 import { kinds } from '../plans/format/kinds';
 import type { Plan } from '../plans/format/plan';
@@ -25,7 +26,10 @@ import type { Familiar } from '../plans/triage/replay';
 
 /** What a worker can do, with the part of the options that can be sent to another process. */
 export interface Tasks {
-  readonly situation: Pick<RunTestOptions, 'seed' | 'profile' | 'memberCount' | 'earlier'> & {
+  readonly situation: Pick<
+    RunTestOptions<EarlierDefects>,
+    'seed' | 'profile' | 'memberCount' | 'earlier'
+  > & {
     readonly name: string;
     readonly attempt: number;
     readonly directory: string;

@@ -1,8 +1,8 @@
 /** Tests the scheduler on virtual time, with jobs that only wait and machines that only report. */
 import fc from 'fast-check';
 
+import { OutOfTime } from '../waits/errors';
 import type { Machine } from '../waits/machine';
-import { OutOfTime } from '../stage/errors';
 import { pause } from '../waits/wait';
 import type { Job } from './job';
 import { Scheduler, type SchedulerOptions } from './scheduler';

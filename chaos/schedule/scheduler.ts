@@ -13,9 +13,9 @@ import { setMaxListeners } from 'node:events';
 
 import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { sum } from '../../src/basics/lists';
+import { OutOfTime } from '../waits/errors';
 import { thisMachine, type Machine } from '../waits/machine';
 import { reserveSecondsOf, shares } from '../run/budget';
-import { OutOfTime } from '../stage/errors';
 import { pause } from '../waits/wait';
 import { Admission, SAMPLE_MS, type RunningCounts } from './admission';
 import { jobKinds, type Budget, type Job, type Slot, type Turn } from './job';

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { diagnose, requireEvidence } from '../../reports';
 import { parsePlan } from '../plans/format/planFile';
 import { LedgerGround } from '../plans/ledger/ledgerGround';
+import type { EarlierDefects } from '../plans/triage/earlier';
 import { Random } from '../stage/random';
 import { runTest, type MakeCluster, type RunTestOptions } from '../stage';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
@@ -42,7 +43,7 @@ function planted(defect: PlantedDefect): MakeCluster {
   };
 }
 
-async function results(scenario: Scenario, options: Omit<RunTestOptions, 'seed'>) {
+async function results(scenario: Scenario, options: Omit<RunTestOptions<EarlierDefects>, 'seed'>) {
   const run = await runTest(scenario.tests[0]!, { seed: SEED, directory, ...options });
   if (run.stop !== undefined) throw run.stop.error;
   return requireEvidence(run.result);

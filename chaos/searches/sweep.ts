@@ -24,15 +24,10 @@ import {
 } from '../plans/search/results';
 import { Search, type Choice } from '../plans/search/search';
 import type { Defect } from '../plans/triage/defects';
+import type { SearchContext } from '../plans/triage/earlier';
 import { scenarioOf, type LongTest, type Scenario } from '../runners/scenario';
 import { needsThreeMembers } from '../runners/situation';
-import {
-  stopReasonOf,
-  Unsupported,
-  type Stage,
-  type ProvenFinding,
-  type TestContext,
-} from '../stage';
+import { stopReasonOf, Unsupported, type Stage, type ProvenFinding } from '../stage';
 import type { Cluster } from '../targets/target';
 
 export interface SweepOptions {
@@ -92,7 +87,7 @@ export class Sweep {
 
   constructor(
     private readonly stage: Stage,
-    private readonly context: TestContext,
+    private readonly context: SearchContext,
     private readonly options: SweepOptions,
   ) {
     const { clusters, faultCount } = options;
@@ -275,7 +270,7 @@ interface PeerSweep extends Pick<LongTest, 'promise' | 'needs' | 'seconds'> {
   /** Returns the choices of one run. */
   readonly begin: (
     stage: Stage,
-    context: TestContext,
+    context: SearchContext,
   ) => Promise<Pick<SweepOptions, 'choose' | 'pointOf'>>;
   readonly skippedChecks?: (target: Cluster) => readonly CheckResult[];
 }

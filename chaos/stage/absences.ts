@@ -1,5 +1,6 @@
 /** Tracks members under a fault: whether they need a snapshot, and how they caught up. */
-import { Undecided, Unsupported } from './errors';
+import { Undecided } from '../waits/errors';
+import { Unsupported } from './errors';
 import { compactedIndex } from './gauges/logWindow';
 import { snapshotsInstalled } from './gauges/snapshotLog';
 import type { Session } from './session';

@@ -19,19 +19,7 @@ export function unlessUnsupported(error: unknown): undefined {
   throw error;
 }
 
-/** A step that the test depends on did not succeed: the test is inconclusive. */
-export class Undecided extends Error {
-  override readonly name = 'Undecided';
-}
-
 /** The test cannot continue because a member crashed. The message describes the crash. */
 export class MemberCrash extends Error {
   override readonly name = 'MemberCrash';
-}
-
-/** The reason of a test's signal when the deadline of the run is near. */
-export class OutOfTime extends Error {
-  constructor() {
-    super('more time is needed (--minutes)');
-  }
 }

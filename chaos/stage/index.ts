@@ -1,6 +1,7 @@
 /** Exports `Stage` (a running cluster with clients and faults) and the runner for its tests. */
 export { Clients } from './clients';
-export { MemberCrash, OutOfTime, Undecided, unlessUnsupported, Unsupported } from './errors';
+export { OutOfTime, Undecided } from '../waits/errors';
+export { MemberCrash, unlessUnsupported, Unsupported } from './errors';
 export type { MemoryOptions } from './memory';
 export { watchMark, type StepMark } from './trace';
 export { hasResponse } from './session';

@@ -10,9 +10,9 @@ import type { Cluster, RunningCluster } from '../targets/target';
 import { endpoints } from '../targets/endpoints';
 import { referenceProcess } from '../targets/referenceProcess';
 import { quickTimings } from '../testing';
+import { OutOfTime } from '../waits/errors';
 import { pause } from '../waits/wait';
 import { registerWorkload } from '../workloads';
-import { OutOfTime } from './errors';
 import { Supervisor } from './supervisor';
 import { stubCluster } from './testing';
 

@@ -3,13 +3,20 @@
  * the situation is about. That happens before the next restart and at the end, so it is outside
  * the time that a situation measures.
  */
+import type { FindingKind } from '../../models';
 import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
 import { isUnsupported, type EtcdClient } from '../../src/client';
-import { kinds } from '../plans/format/kinds';
-import { Undecided, unlessUnsupported, Unsupported } from './errors';
+import { Undecided } from '../waits/errors';
+import { unlessUnsupported, Unsupported } from './errors';
 import { hasResponse, type ComparedKeys, type Session } from './session';
 import { violation, type FailVerdict, type TestVerdict } from './verdict';
 import { WrittenState, type Mismatch, type Read } from './writtenState';
+
+export const changedByRestart = {
+  kind: 'changed-by-restart',
+  failureTitle: 'The data after a restart differed from the data before it',
+  category: 'data',
+} as const satisfies FindingKind;
 
 /** Some stores can list only the keys of Kubernetes, and no leases. */
 const ranges = {
@@ -91,7 +98,7 @@ export class RestartCheck {
     });
     this.comparedCount += 1;
     if (mismatch === undefined) return;
-    const details = { kind: kinds.changedByRestart, traits: [INCIDENTAL] };
+    const details = { kind: changedByRestart, traits: [INCIDENTAL] };
     const actual = `after its restart, ${name} has ${mismatch.actual}`;
     this.failure ??= violation(actual, mismatch.expected, details);
   }

@@ -7,17 +7,18 @@ import { join } from 'node:path';
 import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { describeInternalError, isInternalError } from '../../src/basics/internalError';
 import type { ChaosResult } from '../runners/options';
+import { OutOfTime } from '../waits/errors';
 import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../workloads/profile';
 import { isNotCapable, unsupportedReason, type Cluster } from '../targets/target';
 import type { TargetOptions } from '../targets/makeTarget';
 import { withGracePeriod } from '../waits/wait';
-import { OutOfTime, Unsupported } from './errors';
+import { Unsupported } from './errors';
 import type { StageOptions } from './session';
 import { Stage } from './stage';
 import { hasTag, type ClusterTest, type MakeCluster, type RunSettings } from './test';
 
-export interface RunTestOptions
-  extends Omit<StageOptions, 'name'>, Partial<Omit<RunSettings, 'seed'>> {
+export interface RunTestOptions<Earlier = unknown>
+  extends Omit<StageOptions, 'name'>, Partial<Omit<RunSettings<Earlier>, 'seed'>> {
   readonly makeCluster: MakeCluster;
 }
 
@@ -49,16 +50,16 @@ export function isInProfile(test: Pick<ClusterTest, 'tags'>, profile: ProfileNam
   return profiles[profile].usesFullApi || hasTag(test, 'kubernetes');
 }
 
-function settingsOf(options: RunTestOptions): RunSettings {
+function settingsOf<Earlier>(options: RunTestOptions<Earlier>): RunSettings<Earlier> {
   const { seed, seconds = 0, isShort = false, profile = 'etcd', memberCount, point } = options;
   const { planFile, earlier, disk, choice, turn, work } = options;
   const ofSearches = { point, planFile, earlier, disk, choice, turn, work };
   return { seed, seconds, isShort, profile, memberCount, ...ofSearches };
 }
 
-export function clusterOptionsOf(
-  test: ClusterTest<unknown>,
-  options: RunTestOptions,
+export function clusterOptionsOf<Earlier>(
+  test: ClusterTest<unknown, Earlier>,
+  options: RunTestOptions<Earlier>,
 ): TargetOptions {
   const { clusterOptions = {} } = test;
   const { memberCount } = options;
@@ -67,9 +68,9 @@ export function clusterOptionsOf(
   return memberCount !== undefined && hasTag(test, 'anySize') ? { ...own, memberCount } : own;
 }
 
-export async function runTest<Result>(
-  test: ClusterTest<Result>,
-  options: RunTestOptions,
+export async function runTest<Result, Earlier>(
+  test: ClusterTest<Result, Earlier>,
+  options: RunTestOptions<Earlier>,
 ): Promise<TestRun<Result>> {
   const { makeCluster, directory, signal, healLimitMs = test.healLimitMs } = options;
   const settings = settingsOf(options);

@@ -8,6 +8,7 @@ import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from '../checks/crash';
 import { untilAllFollowOneLeader } from '../faults/fault';
 import { chaosDefaults } from '../runners/options';
+import { Undecided } from '../waits/errors';
 import { Random } from './random';
 import { clientOf } from '../targets/storeClient';
 import {
@@ -18,7 +19,7 @@ import {
 } from '../targets/target';
 import { pause, pollUntil, withGracePeriod, waitFor } from '../waits/wait';
 import { loggedCluster, scriptedFaults, precedingFault, type ScriptedFault } from './actions';
-import { MemberCrash, Undecided, Unsupported } from './errors';
+import { MemberCrash, Unsupported } from './errors';
 import { disablingCrash } from './liveness';
 import { Recordings } from './recordings';
 import { RequestLog } from './requestLog';

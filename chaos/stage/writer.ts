@@ -3,7 +3,7 @@ import type { MemorySample } from '../../models/memory';
 import { addTo } from '../../src/basics/lists';
 import { MIB } from '../../src/basics/sizes';
 import type { RequestOutcome } from '../../src/client';
-import { Undecided } from './errors';
+import { Undecided } from '../waits/errors';
 import { memberMiB } from './gauges/memorySampler';
 import type { Session } from './session';
 

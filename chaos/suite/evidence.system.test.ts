@@ -1,5 +1,6 @@
 /** No built-in test may pass on a store that hangs, rejects all or returns empty responses. */
-import { runTest, type ClusterTest } from '../stage';
+import type { Situation } from '../runners/situation';
+import { runTest } from '../stage';
 import { clientOf } from '../targets/storeClient';
 import { situations } from '.';
 import { noOpCluster, silentClient, type ResponseMode } from './testing/silentStore';
@@ -27,7 +28,7 @@ beforeEach(() => jest.useFakeTimers({ doNotFake: ['nextTick', 'setImmediate', 'q
 afterEach(() => jest.useRealTimers());
 
 async function verdictOf(
-  situation: ClusterTest,
+  situation: Situation,
   responseMode: (request: number) => ResponseMode,
 ): Promise<string> {
   let verdict: string | undefined;

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 
 import fc from 'fast-check';
 
+import type { EarlierDefects } from '../plans/triage/earlier';
 import { scenarios, situations } from '.';
 import { plans, type Scope } from '../plans/draw/drawPlan';
 import { featureNames } from '../plans/draw/features';
@@ -109,7 +110,11 @@ async function scopeOf(store: Store, directory: string): Promise<Scope> {
 }
 
 /** Runs a test up to the start of its cluster. */
-async function isSkipped(test: ClusterTest<unknown>, store: Store, directory: string) {
+async function isSkipped(
+  test: ClusterTest<unknown, EarlierDefects>,
+  store: Store,
+  directory: string,
+) {
   const makeCluster: MakeCluster = async (...args) => ({
     ...(await onAnyMachine(store)(...args)),
     start: () => Promise.reject(new Error(NOT_SKIPPED)),

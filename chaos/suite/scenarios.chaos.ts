@@ -3,7 +3,7 @@
  * CHAOS_TARGET (reference, etcd) and CHAOS_RUNTIME (process, container) select the store; the
  * defaults are listed first. Reports go to reports/runs, as with the command line.
  */
-import { createRunDirectory, overallVerdict, writeReports } from '../../reports';
+import { createRunDirectory, overallVerdict, writeAmongRuns } from '../../reports';
 import { reportOf } from '../run/report';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { scenarios } from '.';
@@ -35,7 +35,7 @@ describe.each(scenarios)(`the $name scenario on ${target.kind}`, (scenario) => {
     const title = `chaos ${scenario.name}`;
     const command = `crucible chaos ${scenario.name} --target ${target.kind} --seed ${SEED}`;
     const report = reportOf(results, { title, command, isNested: true });
-    writeReports(report, directory, { amongRuns: true });
+    writeAmongRuns(report, directory);
     const problems = report.properties
       .filter(({ verdict }) => verdict === 'fail' || verdict === 'unknown')
       .map(({ id, verdict, reason }) => `${id}: ${verdict}: ${reason}`);

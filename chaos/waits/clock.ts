@@ -2,8 +2,8 @@
  * The one clock of all time limits. It counts only responsive time: it stands still while the
  * timers of this process or its disk are late, since a timeout then proves nothing about a store.
  */
+import { Undecided } from './errors';
 import { isLate, touchDisk } from './machine';
-import { Undecided } from '../stage/errors';
 
 const LAP_MS = 100;
 /** The disk is probed only this often, so that a short wait does not slow a store down. */

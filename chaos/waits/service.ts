@@ -4,6 +4,9 @@
  */
 import { pollUntil, type PollOptions } from './wait';
 
+/** How long a cluster may take to recover from a fault, unless a test sets another limit. */
+export const HEAL_LIMIT_MS = 30_000;
+
 export interface ServiceOptions extends PollOptions {
   /** The timeout of the first requests. Default 2,000 ms. */
   readonly firstTimeoutMs?: number;

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 
 import { causeRecord, diagnose, parseKnownFailures, withKnown } from '../../reports';
-import { parseResultJson } from '../../reports/writers/json';
+import { parseResultJson } from '../../reports/resultFile';
 import { storedBy, versionsWith } from './testing/versions';
 
 function failedRunsOf(version: string) {

@@ -2,7 +2,6 @@
 import { commandLineOf, optionValue, withOptions, type CliInvocation } from '../invocation';
 import { splitCheckName, placeOf, checkNameOf } from '../checkNames';
 import type { PropertyResult } from '../runReport';
-import type { DiagnosisInput } from './failures';
 import { narrowedText } from '../legacy/labels';
 
 /** Returns the value of `--only` that makes `verify` run only the test in which a check failed. */
@@ -74,7 +73,10 @@ function narrowTo(
 /** Returns the run's command line, narrowed to the test in which the check failed. */
 export function reproduceCommand(
   property: PropertyResult,
-  { command = '', invocation }: Pick<DiagnosisInput, 'command' | 'invocation'>,
+  {
+    command = '',
+    invocation,
+  }: { readonly command?: string; readonly invocation?: CliInvocation | undefined },
 ): string | undefined {
   const part = placeOf(property);
   const replay = property.counterexample?.replay;

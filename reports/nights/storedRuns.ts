@@ -8,8 +8,8 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { targetLabels } from '../checkNames';
+import { type StoredResult, reportIn } from '../resultFile';
 import { type RunReport, peakMemoryMiB } from '../runReport';
-import { type StoredResult, reportIn } from '../writers/json';
 import { sum } from '../../src/basics/lists';
 
 export interface StoredRun extends Omit<RunReport, 'histories' | 'series'> {

@@ -1,6 +1,6 @@
 /** Renders the checks of a run, collapsed by verdict, and the reasons of an inconclusive run. */
 import { groupBy } from '../../src/basics/lists';
-import { capitalized, counted } from '../../src/basics/words';
+import { capitalized, counted, truncate } from '../../src/basics/words';
 import type { RootCause } from '../diagnosis/diagnose';
 import {
   evidencePhrases,
@@ -14,7 +14,6 @@ import {
 } from '../runReport';
 import { anchorOf, linkTo } from './anchors';
 import { counterexampleBody } from './counterexampleBody';
-import { truncate } from './fit';
 import { collapsible, html, type Markup, type Content, tag, pill, section, tags } from './markup';
 import { checkMatrix, hasSeveralWorkloads, type MatrixEntry } from './matrix';
 import { table } from './table';

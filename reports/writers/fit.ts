@@ -4,6 +4,7 @@
  *
  * The most severe items are kept, in document order, and the omitted items are counted.
  */
+import { truncate } from '../../src/basics/words';
 import { groupDigits } from '../runReport';
 
 /** A part of a document that can be omitted. */
@@ -55,8 +56,4 @@ export function firstLines(allLines: readonly string[]): readonly string[] {
   const end = lines.findIndex((line) => (bytes += Buffer.byteLength(line) + 1) > BLOCK_BYTES_MAX);
   if (end === -1) return lines;
   return [...lines.slice(0, end), `... and ${groupDigits(lines.length - end)} more lines`];
-}
-
-export function truncate(text: string, lengthMax: number): string {
-  return text.length <= lengthMax ? text : `${text.slice(0, lengthMax).trimEnd()}…`;
 }

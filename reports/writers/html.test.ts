@@ -8,11 +8,12 @@ import { comparisonLines, withSteps } from '../checkResults';
 import { diagnose } from '../diagnosis/diagnose';
 import { causeTitle } from '../diagnosis/findingText';
 import { mergeRuns } from '../mergeRuns';
+import { parseResultJson } from '../resultFile';
 import type { PropertyResult, RunReport } from '../runReport';
 import { sampleContradiction, sampleReport } from '../testing';
 import { writeReports } from '../writeReports';
 import { writeHtml } from './html';
-import { parseResultJson, writeJson } from './json';
+import { writeJson } from './json';
 import { escapeHtml } from './markup';
 import {
   failingRun,

@@ -1,6 +1,7 @@
 /** Tests the reading of stored results. */
 import { commandLineOf } from '../invocation';
-import { parseResultJson, writeJson } from './json';
+import { parseResultJson } from '../resultFile';
+import { writeJson } from './json';
 import { failingRun } from './testing';
 
 it('masks the secrets that an earlier version stored with its command', () => {

@@ -1,6 +1,6 @@
 /** summary.md: the verdict for a pull request or a CI job page. */
 import { escapeMarkdown, escapeTerminal, withoutMentions } from '../../src/basics/escapes';
-import { counted } from '../../src/basics/words';
+import { counted, truncate } from '../../src/basics/words';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { partTable, reasonsOf } from '../diagnosis/overview';
 import { upstreamDetails } from '../diagnosis/upstream';
@@ -30,7 +30,7 @@ import {
   type Verdict,
 } from '../runReport';
 import { changeMarkdown } from './changeLists';
-import { truncate, firstLines, fitToSize, type Piece } from './fit';
+import { firstLines, fitToSize, type Piece } from './fit';
 import { summarizeHistory } from './json';
 import { escapeHtml } from './markup';
 

@@ -4,7 +4,7 @@
  *
  * Only the copy buttons need a script, so the page opens anywhere and can be printed.
  */
-import { counted } from '../../src/basics/words';
+import { counted, truncate } from '../../src/basics/words';
 import { causeTitle, redactCause } from '../diagnosis/findingText';
 import { environmentChanges, nightHeadline } from '../nights/headline';
 import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
@@ -31,7 +31,6 @@ import {
 import { anchorOf } from './anchors';
 import { formatDay, formatWeekday, formatTime } from './dates';
 import { findingMarkup } from './findingDetails';
-import { truncate } from './fit';
 import {
   collapsible,
   html,

@@ -26,3 +26,7 @@ export function shortened(text: string, lengthMax: number): string {
 export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
+
+export function truncate(text: string, lengthMax: number): string {
+  return text.length <= lengthMax ? text : `${text.slice(0, lengthMax).trimEnd()}…`;
+}

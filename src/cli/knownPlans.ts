@@ -2,7 +2,6 @@
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join, parse } from 'node:path';
 
-import type { EarlierDefects } from '../../chaos/stage/test';
 import {
   added,
   assertWithinLimits,
@@ -10,6 +9,7 @@ import {
   type Amounts,
 } from '../../chaos/plans/format/limits';
 import { parsePlan, withFormatRepaired } from '../../chaos/plans/format/planFile';
+import type { EarlierDefects } from '../../chaos/plans/triage/earlier';
 import { byProgress } from '../../chaos/plans/triage/stored';
 import type { KnownFailure } from '../../reports';
 import type { StoredPlan } from '../../reports/changes';

@@ -12,7 +12,7 @@ import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
 import { describeWithEtcd } from '../../chaos/testing';
 import type { ApiTable } from '../../reports';
-import type { StoredResult } from '../../reports/writers/json';
+import type { StoredResult } from '../../reports/resultFile';
 import { wordsIn } from '../../reports/testing';
 import { op } from '../history';
 

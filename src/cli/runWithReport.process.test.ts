@@ -93,14 +93,12 @@ describe('the report files of a run', () => {
 
   it('are still written when the disk fills up, with the verdicts or the reason', async () => {
     const { writeReports } = writer;
-    const full = jest
-      .spyOn(writer, 'writeReports')
-      .mockImplementation((report, directory, options) => {
-        // Simulate a full disk: a report with time series fits only once `.reserve` is deleted.
-        const isReserved = existsSync(join(directory, '.reserve'));
-        if (isReserved && report.series.length > 0) throw noSpaceError();
-        return writeReports(report, directory, options);
-      });
+    const full = jest.spyOn(writer, 'writeReports').mockImplementation((report, directory) => {
+      // Simulate a full disk: a report with time series fits only once `.reserve` is deleted.
+      const isReserved = existsSync(join(directory, '.reserve'));
+      if (isReserved && report.series.length > 0) throw noSpaceError();
+      return writeReports(report, directory);
+    });
     const { report } = await runWithReport(plan, () => Promise.resolve(sampleReport()));
     full.mockRestore();
     expect(report.notes.at(-1)).toContain('ENOSPC');

@@ -15,12 +15,12 @@ import {
   commandLineOf,
   overallVerdict,
   withOptions,
-  writeReports,
   createRunDirectory,
   type CliInvocation,
   type PropertyResult,
   type RunReport,
   type TargetReport,
+  writeAmongRuns,
 } from '../../reports';
 import { maskedResult } from '../../reports/maskedResult';
 import { notifyRunFinished, type NotifyOptions } from './notify';
@@ -100,14 +100,14 @@ function withInterruption(report: RunReport, signal: AbortSignal | undefined): R
 /** Writes the final report; if the disk is full, without histories and time series. */
 function writeFinal(report: RunReport, directory: string): RunReport {
   try {
-    writeReports(report, directory, { amongRuns: true });
+    writeAmongRuns(report, directory);
     return report;
   } catch (error) {
     if (!isDiskFull(error)) throw error;
     rmSync(join(directory, RESERVE_NAME), { force: true });
     const note = `the disk is full (${(error as Error).message}): charts and series are omitted`;
     const smallReport = { ...report, histories: [], series: [], notes: [...report.notes, note] };
-    writeReports(smallReport, directory, { amongRuns: true });
+    writeAmongRuns(smallReport, directory);
     return smallReport;
   } finally {
     rmSync(join(directory, RESERVE_NAME), { force: true });
@@ -152,7 +152,7 @@ export async function runWithReport(
   if (refusal && !isAwaited(plan)) throw refusal;
   const directory = createRunDirectory(plan.runsDirectory, startedAt);
   const pending = incompleteReport(plan, command, 'the run is still in progress, or was killed');
-  writeReports(withRunInfo(pending), directory, { amongRuns: true });
+  writeAmongRuns(withRunInfo(pending), directory);
   writeFileSync(join(directory, RESERVE_NAME), Buffer.alloc(RESERVE_BYTES, 1));
   const onTarget = (target: TargetReport): void => {
     // Report the largest cluster started so far as the target: some tests start only one member.
@@ -160,7 +160,7 @@ export async function runWithReport(
       return;
     startedTarget = target;
     try {
-      writeReports(withRunInfo(pending), directory, { amongRuns: true });
+      writeAmongRuns(withRunInfo(pending), directory);
     } catch (error) {
       // Ignore a full disk: the final report has reserved space and also records the version.
       if (!isDiskFull(error)) throw error;

@@ -1,5 +1,6 @@
 /** The kinds of finding that only plans have. `models/findingKinds.ts` has the general ones. */
 import type { FindingKind } from '../../../models';
+import { changedByRestart } from '../../stage/restartCheck';
 
 /** The words for a loss of which only deletions are proven. It keeps its kind and its names. */
 export const comeback = {
@@ -114,11 +115,7 @@ export const kinds = {
     category: 'other',
     effect: 'Operators and probes act on a warning about a healthy cluster.',
   },
-  changedByRestart: {
-    kind: 'changed-by-restart',
-    failureTitle: 'The data after a restart differed from the data before it',
-    category: 'data',
-  },
+  changedByRestart,
   servesDamage: {
     kind: 'serves-damaged-data',
     failureTitle: 'A member with a damaged file served wrong data instead of refusing to serve',

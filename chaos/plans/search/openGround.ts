@@ -2,13 +2,13 @@
 import { setMaxListeners } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { stopReasonOf, type Stage, type TestContext } from '../../stage';
-import type { EarlierDefects } from '../../stage/test';
+import { stopReasonOf, type Stage } from '../../stage';
 import { makeTarget, type TargetOptions } from '../../targets/makeTarget';
 import type { Scope } from '../draw/drawPlan';
 import { survey } from '../draw/survey';
 import { fittedOrReason, withRejectedFeatures } from '../format/fit';
 import { unrunCase } from '../run/caseResult';
+import type { EarlierDefects, SearchContext } from '../triage/earlier';
 import type { OtherBuild } from '../triage/otherBuild';
 import type { TriageOptions } from '../triage/options';
 import { Ground, type GroundOptions } from '../run/ground';
@@ -63,7 +63,7 @@ export function otherBuildOf(
 /** Closes the stage, unless its cluster is a live one. The caller must dispose of the ground. */
 export async function openGround(
   stage: Stage,
-  context: TestContext,
+  context: SearchContext,
   search: GroundOptions['search'],
 ): Promise<OpenedGround> {
   const { directory = tmpdir(), signal: ofRun = new AbortController().signal } = stage.options;

@@ -12,6 +12,7 @@ import type { ClusterPlan } from '../../plans/format/plan';
 import { sweepChecks, sweepOptions } from '../../plans/ledger/sweeps';
 import type { Defect } from '../../plans/triage/defects';
 import type { Choice } from '../../plans/search/search';
+import type { SearchContext, SearchSettings } from '../../plans/triage/earlier';
 import {
   noVerdict,
   pass,
@@ -19,9 +20,7 @@ import {
   unconfirmedVerdict,
   Unsupported,
   violation,
-  type RunSettings,
   type Stage,
-  type TestContext,
 } from '../../stage';
 import { unsupportedReason } from '../../targets/target';
 import type { TargetOptions } from '../../targets/makeTarget';
@@ -66,7 +65,7 @@ const fullScope: Scope = {
 };
 
 /** The sweep of `verify`. The two slowest activities run only if their file calls have changed. */
-function situationScope({ earlier }: RunSettings): Scope {
+function situationScope({ earlier }: SearchSettings): Scope {
   const changed = earlier?.otherBuild?.changedActivities ?? [];
   const slowest = ['first-start', 'large-writes'];
   return {
@@ -89,13 +88,13 @@ const powerScope: Scope = {
 /** Some bugs need a single member, and others need peers, so a sweep uses one cluster of each. */
 function clustersOf(
   { methods }: Scope,
-  { memberCount, disk = 'journal' }: RunSettings,
+  { memberCount, disk = 'journal' }: SearchSettings,
 ): readonly ClusterPlan[] {
   const ledger = { ...(methods.includes('power') && { disk }), hasChurn: true, hasPast: true };
   return [memberCount ?? 3, memberCount ?? 1].map((members) => ({ members, ledger }));
 }
 
-function firstOptions(scope: Scope, settings: RunSettings): TargetOptions {
+function firstOptions(scope: Scope, settings: SearchSettings): TargetOptions {
   return sweepOptions(SCENARIO, clustersOf(scope, settings)[0]!);
 }
 
@@ -115,7 +114,7 @@ function pointOf({ plan }: Defect): string {
   return attempt ? nameOfAttempt(attempt) : `${step?.f === 'activity' ? step.name : 'writes'}:kill`;
 }
 
-async function sweep(stage: Stage, context: TestContext, scope: Scope): Promise<SweepResult> {
+async function sweep(stage: Stage, context: SearchContext, scope: Scope): Promise<SweepResult> {
   const only = attemptNamed(context.point ?? '');
   const model = context.disk === 'posix' ? 'posix' : 'journal';
   const isKubernetes = context.profile === 'kubernetes';
@@ -263,7 +262,7 @@ export const crashes: Scenario = {
  * Cuts the power of new clusters during plain writes, and returns at most one failure with its
  * shrunk state. One missing sync can damage files in many ways, of which a loss says the most.
  */
-export async function shrunkPowerFailures(context: TestContext): Promise<readonly CheckResult[]> {
+export async function shrunkPowerFailures(context: SearchContext): Promise<readonly CheckResult[]> {
   const stage = await context.startCluster('cluster-1', firstOptions(powerScope, context));
   const { search } = await sweep(stage, { ...context, seconds: 0 }, powerScope);
   const fresh = search.findings.filter(({ finding }) => finding.aliases === undefined);

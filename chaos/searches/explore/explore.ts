@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type fc from 'fast-check';
 import type { CheckResult } from '../../../reports';
 import { counted, shortened } from '../../../src/basics/words';
+import type { SearchSettings } from '../../plans/triage/earlier';
 import { thisMachine } from '../../waits/machine';
 import { Admission } from '../../schedule/admission';
 import type { Stage } from '../../stage';
@@ -38,7 +39,7 @@ import {
   type OpenedGround,
 } from '../../plans/search/openGround';
 import { finishSecondsOf, startClock } from '../../run/budget';
-import type { ExploreWork, RunSettings } from '../../stage/test';
+import type { ExploreWork } from '../../stage/test';
 import { planWithoutFlaws } from '../../plans/search/avoidance';
 import { titleOf } from '../../plans/run/titles';
 import { needsRepeat } from '../../plans/triage/confirmation';
@@ -76,7 +77,7 @@ interface Cases extends OpenedGround, Pick<SearchOptions, 'otherBuild'> {
 export async function explore(
   opened: Cases,
   stage: Stage,
-  context: Partial<RunSettings>,
+  context: Partial<SearchSettings>,
 ): Promise<readonly CheckResult[]> {
   const { cases, hasTime, flaws } = { ...usualWorkOf(context), ...context.work };
   const { scope, ground, directory, signal } = opened;
@@ -144,7 +145,12 @@ export async function explore(
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
 }
 
-function usualWorkOf({ isShort, seconds = 0, turn, earlier }: Partial<RunSettings>): ExploreWork {
+function usualWorkOf({
+  isShort,
+  seconds = 0,
+  turn,
+  earlier,
+}: Partial<SearchSettings>): ExploreWork {
   // Only a search with a turn has a deadline, at which it is stopped.
   const finishSeconds = turn ? finishSecondsOf(seconds, earlier?.otherBuild ? 2 : 1) : 0;
   const timeLeft = startClock(seconds);
@@ -180,7 +186,7 @@ function writeRecords(search: Search, directory: string): void {
 
 /** While other parts wait for CPU time, the cases leave most of it to them. */
 export function roomFor(
-  { turn, earlier }: Partial<RunSettings>,
+  { turn, earlier }: Partial<SearchSettings>,
   machine = thisMachine(),
 ): (runningCount: number) => boolean {
   const admission = new Admission(machine);

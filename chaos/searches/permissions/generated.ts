@@ -3,13 +3,13 @@ import type fc from 'fast-check';
 import { findingOf, type Finding } from '../../../models';
 import { AuthService } from '../../../src/api';
 import { kinds } from '../../plans/format/kinds';
+import type { SearchContext } from '../../plans/triage/earlier';
 import {
   noVerdict,
   pass,
   unconfirmedVerdict,
   withoutProof,
   type Stage,
-  type TestContext,
   type TestVerdict,
 } from '../../stage';
 import { checkOf, type Situation } from '../../runners/situation';
@@ -59,7 +59,7 @@ async function searchOn(
   situation: Situation,
   { plans, cases }: Focus,
   stage: Stage,
-  context: TestContext,
+  context: SearchContext,
 ): Promise<TestVerdict> {
   const { directory = '', signal = new AbortController().signal } = stage.options;
   // A store without users is skipped here.

@@ -17,10 +17,10 @@ import { withoutFlaws } from '../../plans/search/avoidance';
 import { earlierOn, otherBuildOf, openGround } from '../../plans/search/openGround';
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
+import type { EarlierDefects, SearchContext } from '../../plans/triage/earlier';
 import { Random } from '../../stage/random';
 import type { Amount, Turn } from '../../schedule/job';
 import { runTest, type MakeCluster, type Stage } from '../../stage';
-import type { EarlierDefects, TestContext } from '../../stage/test';
 import { makeTarget, type TargetChoice } from '../../targets/makeTarget';
 import { isAccepted } from '../../plans/search/controls';
 import { edgeCaseCalls } from './edgeCases';
@@ -110,7 +110,7 @@ export async function checkRequestsOn(
       needs: [],
       seconds: 0,
       clusterOptions: { memberCount: 1, electionMs: 100, partitions: false },
-      run: (stage, context) => searchRequests(stage, context, options),
+      run: (stage, context: SearchContext) => searchRequests(stage, context, options),
     },
     {
       makeCluster,
@@ -188,7 +188,7 @@ function runnerOf(
 
 async function searchRequests(
   stage: Stage,
-  context: TestContext,
+  context: SearchContext,
   options: RequestsOptions,
 ): Promise<readonly CheckResult[]> {
   const { progress, onResults, leads, turn, findingsMax = FINDINGS_MAX } = options;

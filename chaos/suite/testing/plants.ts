@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { packageDirectory } from '../../../reports';
-import { runTest, type ClusterTest, type TestVerdict } from '../../stage';
+import type { Situation } from '../../runners/situation';
+import { runTest, type TestVerdict } from '../../stage';
 import type { ProcessCluster } from '../../targets/processCluster';
 import { referenceProcess, type ReferenceProcessOptions } from '../../targets/referenceProcess';
 
@@ -66,7 +67,7 @@ export function clusterWithDefect(
 /** Runs a situation once, on a cluster whose members all have this defect. */
 export async function runWithDefect(
   defect: PlantedDefect,
-  situation: ClusterTest,
+  situation: Situation,
 ): Promise<TestVerdict> {
   const directory = mkdtempSync(join(tmpdir(), 'crucible-planted-'));
   try {

@@ -1,0 +1,37 @@
+/** What a search knows from the start: the defects of earlier runs, and the other build. */
+import type { Replay, StoredPlan } from '../../../reports/changes';
+import type { RunSettings, TestContext } from '../../stage';
+import type { TargetChoice } from '../../targets/makeTarget';
+import type { Scope } from '../draw/drawPlan';
+import type { ActivityName } from '../format/ledgerSteps';
+
+export type SearchSettings = RunSettings<EarlierDefects>;
+export type SearchContext = TestContext<EarlierDefects>;
+
+export interface EarlierDefects {
+  /** The plans to replay. Of several with one signature, the most shrunk one is used. */
+  readonly plans: readonly StoredPlan[];
+  /** All names in known.yaml. A finding with one of them gets no control runs. Default none. */
+  readonly accepted?: readonly string[] | undefined;
+  /** Whether no case is derived from these plans, or from the saved ones. Default false. */
+  readonly isBlind?: boolean | undefined;
+  /** Whether no later run will get these plans as this one has shrunk them. Default false. */
+  readonly isReadOnly?: boolean | undefined;
+  /** The build that is asked about each failure. Default none. */
+  readonly otherBuild?: ComparedBuild | undefined;
+  readonly onReplays?: (replays: readonly Replay[]) => void;
+}
+
+/** It is plain data, since the searches of a worker process need it too. */
+export interface ComparedBuild {
+  readonly scope: Scope;
+  readonly fixedFlags: readonly string[];
+  readonly side: 'target' | 'baseline';
+  readonly choice: TargetChoice;
+  /** Whether it is the accepted build of a nightly job, which excuses no defect. */
+  readonly isAccepted: boolean;
+  /** The names of the defects that we list for its release. */
+  readonly listed: readonly string[];
+  /** The activities in which the two builds sync or rename differently. Default none. */
+  readonly changedActivities?: readonly ActivityName[];
+}
