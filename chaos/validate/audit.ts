@@ -14,6 +14,7 @@ import {
   kvsOf,
   leavesOf,
   mapFields,
+  rangeOptionsOfType,
   type EtcdOutput,
   type EtcdRequest,
   type OutputOf,
@@ -123,8 +124,8 @@ export class Audit {
     const mapped = mapFields(request, { revision });
     // As a lower bound, however, it excludes that write.
     for (const [i, { value }] of leavesOf(request).entries())
-      for (const field of ['minModRevision', 'minCreateRevision'] as const) {
-        const bound = (value as RangeInput)[field];
+      for (const field of rangeOptionsOfType('lowerBound')) {
+        const bound = (value as RangeInput)[field] as number | undefined;
         if (bound) Object.assign(leavesOf(mapped)[i]!.value, { [field]: revision(bound - 1) + 1 });
       }
     return (mapped.f === 'rangeStream' ? { ...mapped, f: 'range' } : mapped) as TxnOperation;

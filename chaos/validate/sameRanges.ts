@@ -13,17 +13,17 @@ export function sameRanges(
   return async (ctx) => {
     const revision = await ctx.write('b=2 a=3', await ctx.anyLease());
     await ctx.write('c=1 b=4');
-    const options: readonly RangeInput[] = [
-      { limit: 2 },
-      { revision },
-      { keysOnly: true },
-      { countOnly: true },
-      { sortOrder: 'descend', sortTarget: 'value' },
-      { minModRevision: revision + 1 },
-      { maxModRevision: revision },
-      { minCreateRevision: revision },
-      { maxCreateRevision: revision },
-    ];
+    const options: Required<Omit<RangeInput, 'end' | 'serializable' | 'sortTarget'>> = {
+      limit: 2,
+      revision,
+      keysOnly: true,
+      countOnly: true,
+      sortOrder: 'descend',
+      minModRevision: revision + 1,
+      maxModRevision: revision,
+      minCreateRevision: revision,
+      maxCreateRevision: revision,
+    };
     const rangeWith = (option?: RangeInput) => op.range(ctx.key, { end: ctx.all.end, ...option });
     const difference = 'differs from that of a plain range';
     assertAlike(
@@ -31,10 +31,13 @@ export function sameRanges(
       await ctx.send(rangeWith()),
       `the response ${difference}`,
     );
-    for (const option of options) {
-      const request = rangeWith(option);
+    for (const [name, value] of Object.entries(options)) {
+      const request = rangeWith({
+        [name]: value,
+        ...(name === 'sortOrder' && { sortTarget: 'value' }),
+      });
       const both = await ifSupported(Promise.all([send(ctx, request), ctx.send(request)]));
-      if (both) assertAlike(...both, `with ${Object.keys(option)[0]}, the response ${difference}`);
+      if (both) assertAlike(...both, `with ${name}, the response ${difference}`);
     }
   };
 }

@@ -81,7 +81,11 @@ function requestsOf(operation: Operation): readonly TxnOperation[] {
   return [{ f, key, value: input ?? {} } as TxnOperation];
 }
 
-/** Whether the model supports each request field. A new field must be listed here to compile. */
+/**
+ * Whether the model supports each request field. `etcdStore.ts` evaluates the supported ones.
+ * One that hides keys or values also affects `observationsOf`, `etcdGapReplica.ts` and
+ * `etcdInitialContents.ts`.
+ */
 const isModelled: Readonly<Record<string, boolean>> = {
   end: true,
   limit: true,

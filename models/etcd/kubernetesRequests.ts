@@ -1,15 +1,9 @@
 /** Whether a request has one of the few shapes that the Kubernetes API server sends to etcd. */
-import type { TxnInput } from '../../src/history';
+import { rangeOptions, type TxnInput } from '../../src/history';
 
 /** Options of a range, put or delete that the API server never sets. */
 const unusedOptions = [
-  'serializable',
-  'sortOrder',
-  'sortTarget',
-  'minModRevision',
-  'maxModRevision',
-  'minCreateRevision',
-  'maxCreateRevision',
+  ...rangeOptions.filter((option) => !option.isSentByKubernetes).map(({ name }) => name),
   'ignoreValue',
   'ignoreLease',
   'prevKv',

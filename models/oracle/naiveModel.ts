@@ -5,6 +5,7 @@
  * documentation allows several responses, it follows the one that a store has given. Strings are
  * ordered by code unit, which is byte order for ASCII and escaped bytes.
  */
+import type { Handles } from '../../src/basics/handles';
 import {
   covers,
   kvsOf,
@@ -13,6 +14,7 @@ import {
   type EtcdKeyValue,
   type EtcdOutput,
   type OutputOf,
+  type RangeInput,
   type RangeOutput,
   type RequestOf,
   type TxnInput,
@@ -253,9 +255,23 @@ export function keySpanOf({ f, key, value }: RequestOf<'range' | 'put' | 'delete
   return { key, end: f === 'put' ? '' : (value.end ?? '') };
 }
 
+type ImplementedOptions = Handles<
+  RangeInput,
+  | 'end'
+  | 'revision'
+  | 'serializable'
+  | 'limit'
+  | 'sortOrder'
+  | 'sortTarget'
+  | 'countOnly'
+  | 'keysOnly'
+  | `${'min' | 'max'}${'Mod' | 'Create'}Revision`
+>;
+
 function executeRange(state: State, request: RequestOf<'range'>, claimed: State): RangeOutput {
-  const { limit = 0, sortOrder = 'none', sortTarget = 'key', countOnly, keysOnly } = request.value;
-  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request.value;
+  const options: ImplementedOptions = request.value;
+  const { limit = 0, sortOrder = 'none', sortTarget = 'key', countOnly, keysOnly } = options;
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = options;
   const inRange = state.filter((kv) => covers(keySpanOf(request), kv.key));
   if (countOnly) return { kvs: [], more: false, count: inRange.length };
   const within = (value: number, min = 0, max = 0): boolean =>

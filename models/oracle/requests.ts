@@ -4,7 +4,14 @@
  */
 
 import fc from 'fast-check';
-import { op, type Compare, type RequestOf, type TxnOperation, type Write } from '../../src/history';
+import {
+  op,
+  type Compare,
+  type RangeOption,
+  type RequestOf,
+  type TxnOperation,
+  type Write,
+} from '../../src/history';
 
 export function weighted<T>(
   ...choices: readonly (readonly [weight: number, arbitrary: fc.Arbitrary<T>])[]
@@ -76,7 +83,7 @@ export const rangeRequests = fc
     maxModRevision: revisionBounds,
     minCreateRevision: revisionBounds,
     maxCreateRevision: revisionBounds,
-  })
+  } satisfies Record<'key' | Exclude<RangeOption, 'serializable'>, unknown>)
   .map(({ key, ...input }) => op.range(key, withoutDefaults(input)));
 
 export const putRequests = fc

@@ -12,6 +12,7 @@ import type {
   PutInput,
   PutOutput,
   RangeInput,
+  RangeOption,
   RangeOutput,
   TxnInput,
   TxnOperation,
@@ -30,8 +31,11 @@ const unionCases = {
   lease: 'lease',
 } as const;
 
+/** An option without a field in the API is a compile error. */
+type WireRange = api.RangeRequest & Record<Exclude<RangeOption, 'end'>, unknown>;
+
 export const toWire = {
-  range: (key: string, input: RangeInput = {}): api.RangeRequest => ({
+  range: (key: string, input: RangeInput = {}): WireRange => ({
     key: toBuffer(key),
     rangeEnd: toBuffer(input.end),
     limit: BigInt(input.limit ?? 0),

@@ -23,6 +23,9 @@
  * | memberAdd, memberRemove, memberPromote | MemberInput | {} |
  * | memberList      | null            | MemberListOutput      |
  */
+import type { RangeInput } from './rangeOptions';
+
+export type { RangeInput };
 
 export interface EtcdKeyValue {
   readonly key: string;
@@ -36,26 +39,6 @@ export interface EtcdKeyValue {
   readonly version?: number;
   /** Decimal id of the attached lease, if any. */
   readonly lease?: string;
-}
-
-/** Reads one key if `end` is absent, all keys from `key` on if it is "\0", else [key, end). */
-export interface RangeInput {
-  readonly end?: string;
-  /** Maximum number of keys to return; 0 or absent means no limit. */
-  readonly limit?: number;
-  /** The revision to read at; 0 or absent means the latest. */
-  readonly revision?: number;
-  /** Allows a stale read. It is checked against its own revision, not against real time. */
-  readonly serializable?: boolean;
-  readonly keysOnly?: boolean;
-  readonly countOnly?: boolean;
-  readonly sortOrder?: 'none' | 'ascend' | 'descend';
-  readonly sortTarget?: 'key' | 'version' | 'create' | 'mod' | 'value';
-  /** Revision filters for the returned keys; 0 or absent means no filter. */
-  readonly minModRevision?: number;
-  readonly maxModRevision?: number;
-  readonly minCreateRevision?: number;
-  readonly maxCreateRevision?: number;
 }
 
 export interface RangeOutput {

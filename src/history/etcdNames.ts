@@ -5,6 +5,7 @@
  * A field name means the same in every type of `etcd.ts`, so it determines the mapping.
  */
 import type { CompareTarget } from './etcd';
+import { rangeOptionsOfType } from './rangeOptions';
 
 /** One mapping function per kind of field. Unset values ("", 0, lease "0") are not mapped. */
 export interface FieldMappings {
@@ -15,7 +16,10 @@ export interface FieldMappings {
   readonly lease?: (lease: string) => string;
 }
 
+const rangeRevisions = rangeOptionsOfType('revision', 'lowerBound', 'upperBound');
 const fieldKinds: Readonly<Record<string, keyof FieldMappings>> = {
+  ...Object.fromEntries(rangeOptionsOfType('key').map((name) => [name, 'key'])),
+  ...Object.fromEntries(rangeRevisions.map((name) => [name, 'revision'])),
   key: 'key',
   keys: 'key',
   end: 'end',
@@ -25,10 +29,6 @@ const fieldKinds: Readonly<Record<string, keyof FieldMappings>> = {
   revision: 'revision',
   mod: 'revision',
   create: 'revision',
-  minModRevision: 'revision',
-  maxModRevision: 'revision',
-  minCreateRevision: 'revision',
-  maxCreateRevision: 'revision',
 };
 const unsetValues: Readonly<Record<string, unknown>> = { end: '', revision: 0, lease: '0' };
 

@@ -57,6 +57,8 @@ export type {
   TxnOutput,
   Write,
 } from './etcd';
+export { rangeOptions, rangeOptionsOfType } from './rangeOptions';
+export type { OptionType, RangeOption } from './rangeOptions';
 export { mapFields } from './etcdNames';
 export type { FieldMappings } from './etcdNames';
 export { executedBy, isReadOnly, kvsOf, leavesOf, op, requestedRevisionOf } from './etcdRequests';

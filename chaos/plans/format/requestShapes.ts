@@ -1,6 +1,11 @@
 /** The requests that a plan can send, without the fields that say how they are sent. */
 import { ruleChanges } from '../../../models/etcd/accessRules';
-import type { EtcdRequest, TxnOperation } from '../../../src/history';
+import {
+  rangeOptions,
+  type EtcdRequest,
+  type OptionType,
+  type TxnOperation,
+} from '../../../src/history';
 import { rpcs } from '../calls/rpcs';
 import {
   anyObject,
@@ -56,18 +61,21 @@ const compare: Shape = (value, path) => {
   return record(fields, { end: text })(value, path);
 };
 
-const rangeOptions = {
-  end: text,
-  sortOrder: oneOf('none', 'ascend', 'descend'),
-  sortTarget: oneOf('key', 'version', 'create', 'mod', 'value'),
-  ...each(['serializable', 'keysOnly', 'countOnly'], flag),
-  ...each(['limit', 'revision'], integer),
-  ...each(['minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'], integer),
+const optionShapes: Readonly<Record<OptionType, Shape>> = {
+  key: text,
+  flag,
+  ...each(['count', 'revision', 'lowerBound', 'upperBound'], integer),
 };
+const rangeFields = Object.fromEntries(
+  rangeOptions.map(({ name, type }) => [
+    name,
+    typeof type === 'string' ? optionShapes[type] : oneOf(...type),
+  ]),
+);
 const putOptions = { lease, prevKv: flag, ignoreValue: flag, ignoreLease: flag };
 const branch: Shape = listOf((value, path): unknown => byName(operations)(value, path));
 const operations = {
-  range: record({ key: text, value: record({}, rangeOptions) }),
+  range: record({ key: text, value: record({}, rangeFields) }),
   put: record({ key: text, value: record({ value: text }, putOptions) }),
   delete: record({ key: text, value: record({}, { end: text, prevKv: flag }) }),
   txn: record({ value: record({ compare: listOf(compare), success: branch, failure: branch }) }),

@@ -1,4 +1,5 @@
 /** The title of a failure, which states what went wrong as far as its symptom proves that. */
+import { rangeOptions } from '../../../src/history';
 import { listed } from '../../../src/basics/words';
 import { crashFinding } from '../../checks/crash';
 import { kinds } from '../format/kinds';
@@ -58,12 +59,9 @@ const nouns: Partial<Record<Request['f'], string>> = {
   watch: 'watch',
 };
 
-const optionNames: Readonly<Record<string, string>> = {
-  limit: 'a limit',
-  revision: 'a revision',
-  sortTarget: 'a sort target',
-  sortOrder: 'a sort order',
-};
+const optionNames: Readonly<Record<string, string>> = Object.fromEntries(
+  rangeOptions.flatMap(({ name, noun }) => (noun === undefined ? [] : [[name, noun]])),
+);
 
 /** More options than this would hide the fact. The counterexample has them all. */
 const OPTIONS_MAX = 2;

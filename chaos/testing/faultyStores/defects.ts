@@ -1,6 +1,7 @@
 /** Fake stores with a defect, each with the check that it must fail, or with a missing feature. */
 import { status } from '@grpc/grpc-js';
 import type { RangeRequest, TxnResponse } from '../../../src/api';
+import { toWire } from '../../../src/client';
 import type { ResponseWithHeader, StoreDefect } from './faultyStore';
 import { forKubernetesOnly, kubernetesDefects } from './kubernetesDefects';
 import { everyNth, header, defineDefect, withRevision, type NamedDefect } from './namedDefect';
@@ -156,28 +157,12 @@ function lostWrites(): StoreDefect {
   return {
     put: async (request, next, store) => {
       if (!isLost()) return next(request);
-      const read = { ...emptyRange, key: request.key };
+      const read = { ...toWire.range(''), key: request.key };
       const { header: now } = await store.range(read);
       return { header: header(now!.revision + 1n), prevKv: undefined };
     },
   };
 }
-
-const emptyRange: RangeRequest = {
-  key: Buffer.alloc(0),
-  rangeEnd: Buffer.alloc(0),
-  limit: 0n,
-  revision: 0n,
-  sortOrder: 0,
-  sortTarget: 0,
-  serializable: false,
-  keysOnly: false,
-  countOnly: false,
-  minModRevision: 0n,
-  maxModRevision: 0n,
-  minCreateRevision: 0n,
-  maxCreateRevision: 0n,
-};
 
 /** Returns the revision to serve reads from: never later than 20, so later writes are hidden. */
 function cappedRev(revision: bigint): bigint {
@@ -226,7 +211,7 @@ const leaseDefects: readonly NamedDefect[] = [
     'coordination',
     {
       leaseRevoke: (_, __, store) =>
-        store.range(defaultRangeOf('x')).then((response) => ({ header: response.header })),
+        store.range(toWire.range('x')).then((response) => ({ header: response.header })),
     },
     'lease-revoked',
   ),
@@ -255,10 +240,6 @@ function earlyExpiry(): StoreDefect {
       return next(request);
     },
   };
-}
-
-function defaultRangeOf(key: string): RangeRequest {
-  return { ...emptyRange, key: Buffer.from(key) };
 }
 
 export const defects: readonly NamedDefect[] = [

@@ -6,6 +6,7 @@
  * input throws `CorruptData` in linear time and memory. Encoder and decoder limit txn nesting.
  */
 
+import type { Handles } from '../../basics/handles';
 import { allNamesOf } from '../bytes/allNamesOf';
 import type { NodeId } from '../raft/types';
 import { ByteReader, CorruptData } from '../bytes/byteReader';
@@ -27,6 +28,7 @@ import {
   type DeleteRangeRequest,
   type PutRequest,
   type RangeRequest,
+  type RevisionFilter,
   type RequestOp,
   type SortOrder,
   type SortTarget,
@@ -251,7 +253,11 @@ function readDelete(r: ByteReader): DeleteRangeRequest {
   return { key: r.string(), rangeEnd: r.string(), prevKv };
 }
 
-function writeRange(w: ByteWriter, request: RangeRequest): void {
+/** A new field needs a flag that says it is present, so that old log entries stay readable. */
+type Flagged = 'keysOnly' | 'countOnly' | RevisionFilter;
+type AlwaysWritten = 'key' | 'rangeEnd' | 'limit' | 'revision' | 'sortOrder' | 'sortTarget';
+
+function writeRange(w: ByteWriter, request: Handles<RangeRequest, Flagged | AlwaysWritten>): void {
   const bounds = [
     request.minModRevision,
     request.maxModRevision,

@@ -4,6 +4,7 @@
  * All reads go through a `VersionSource`, so a transaction can overlay its own writes on the store.
  */
 
+import type { Handles } from '../../basics/handles';
 import { compareBytes, noBytes } from '../bytes/byteStrings';
 import {
   decodePutRecord,
@@ -17,7 +18,7 @@ import type { NewestCache } from './newestCache';
 import { NewestCursor } from './newestCursor';
 import type { OrderedReader } from './store/orderedStore';
 import { PastCursor } from './pastCursor';
-import type { Key, KeyValue, RangeRequest, RangeResult, Revision } from './types';
+import type { Key, KeyValue, RangeRequest, RangeResult, Revision, RevisionFilter } from './types';
 import {
   newestVersion,
   versionAt,
@@ -111,6 +112,10 @@ export interface KeySink {
   add(kv: KeyValue): void;
 }
 
+/** The fields that select the keys to visit, and those that the collector applies to them. */
+type Scope = 'key' | 'rangeEnd' | 'revision';
+type Applied = 'limit' | 'sortOrder' | 'sortTarget' | 'keysOnly' | 'countOnly' | RevisionFilter;
+
 /** Builds the result of a range request from the live keys of its range, visited in key order. */
 export class RangeCollector {
   /** Keys buffered for sorting or for the result. */
@@ -132,7 +137,7 @@ export class RangeCollector {
    * is given, it receives the keys and the result contains none.
    */
   constructor(
-    private readonly request: RangeRequest,
+    private readonly request: Handles<RangeRequest, Scope | Applied>,
     private readonly knownCount: number | undefined,
     private readonly sink?: KeySink,
   ) {

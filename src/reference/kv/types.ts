@@ -46,6 +46,8 @@ export interface RangeRequest {
   readonly maxCreateRevision: Revision;
 }
 
+export type RevisionFilter = `${'min' | 'max'}${'Mod' | 'Create'}Revision`;
+
 export interface RangeResult {
   readonly kind: 'range';
   readonly kvs: readonly KeyValue[];

@@ -2,6 +2,7 @@
  * Converts history requests (src/history/etcd.ts) to state machine commands, and results back,
  * without a network. In strings, each character is one byte; non-ASCII bytes are lone surrogates.
  */
+import type { Handles } from '../../basics/handles';
 import type {
   Compare,
   EtcdKeyValue,
@@ -107,7 +108,10 @@ export function toKvCompare(
   return { key: toStoreKey(key), rangeEnd: toStoreKey(end), target, result, operand } as kv.Compare;
 }
 
-export function toRangeRequest(key: string, input: RangeInput = {}): kv.RangeRequest {
+export function toRangeRequest(
+  key: string,
+  input: Handles<RangeInput, keyof kv.RangeRequest | 'end' | 'serializable'> = {},
+): kv.RangeRequest {
   return {
     key: toStoreKey(key),
     rangeEnd: toStoreKey(input.end),

@@ -12,6 +12,7 @@
  * deletes; anything unsupported is an error. Values of 20 bytes or more are hashed, as there.
  */
 
+import type { Handles } from '../../../basics/handles';
 import { addTo } from '../../../basics/lists';
 import type {
   DeleteOutput,
@@ -202,7 +203,15 @@ function exchange(operation: Operation): Exchange {
   }
 }
 
-function rangeOf(key: string, input: RangeInput, operation: Operation) {
+type Written = 'end' | 'limit' | 'keysOnly' | 'revision';
+type Rejected = 'countOnly' | 'serializable';
+type Dropped = 'sortOrder' | 'sortTarget' | `${'min' | 'max'}${'Mod' | 'Create'}Revision`;
+
+function rangeOf(
+  key: string,
+  input: Handles<RangeInput, Written | Rejected | Dropped>,
+  operation: Operation,
+) {
   const { end = '', limit = 0, keysOnly = false, revision = 0 } = input;
   if (input.countOnly === true || input.serializable === true) {
     const reason = 'the format has no count-only or serializable ranges';

@@ -6,6 +6,7 @@
  * and operands are rejected before they reach the log. Large integers become 2^53 - 1, which is a
  * future revision in every store.
  */
+import type { Handles } from '../../../basics/handles';
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
@@ -64,7 +65,9 @@ const compareResults: Readonly<Record<number, CompareResult>> = {
 };
 
 /** Converts a range request. Throws KvError for an unknown sort option. */
-export function rangeFromWire(request: WireRange): RangeRequest {
+export function rangeFromWire(
+  request: Handles<WireRange, keyof RangeRequest | 'serializable'>,
+): RangeRequest {
   const sortOrder = sortOrders[request.sortOrder];
   const sortTarget = sortTargets[request.sortTarget];
   if (sortOrder === undefined || sortTarget === undefined) throw serviceRejections.invalidSort();

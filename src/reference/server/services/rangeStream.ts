@@ -7,8 +7,9 @@
  * towards the request size limit.
  */
 import type { ServerWritableStream } from '@grpc/grpc-js';
+import type { Handles } from '../../../basics/handles';
 import type { RangeRequest as WireRange, RangeStreamResponse } from '../../../api';
-import type { Login, RangeRequest } from '../../kv/types';
+import type { Login, RangeRequest, RevisionFilter } from '../../kv/types';
 import { checkRange } from '../../kv/validate';
 import { serviceRejections, Unimplemented } from '../errors';
 import { rangeFromWire } from './fromWire';
@@ -63,8 +64,11 @@ export async function sendRange(
   }
 }
 
+type Streamed = 'key' | 'rangeEnd' | 'limit' | 'revision' | 'keysOnly' | 'countOnly';
+type Rejected = 'sortOrder' | 'sortTarget' | RevisionFilter;
+
 /** Throws for a custom sort order or revision filters: chunks are read in key order only. */
-function checkStreamable(request: RangeRequest): void {
+function checkStreamable(request: Handles<RangeRequest, Streamed | Rejected>): void {
   const { sortOrder, sortTarget } = request;
   const isKeyOrder = sortOrder === 'none' || (sortOrder === 'ascend' && sortTarget === 'key');
   if (!isKeyOrder) throw new Unimplemented('RangeStream with a custom sort order');
