@@ -20,7 +20,7 @@ const aftermathKinds = [
 /** A watch that resumes after the loss meets revisions that are used a second time. */
 const resumedKinds = ['missed', 'progress', 'regress', 'wrongStart', 'split'];
 /** A shrunk plan that needs one of these shows more than a restart does. */
-const otherFaults = ['power', 'partition', 'pause', 'snapshot', 'membership'];
+export const otherFaults = ['power', 'partition', 'pause', 'snapshot', 'membership'] as const;
 
 const SHORT_STEPS_MAX = 4;
 
@@ -51,7 +51,7 @@ function consequencesOf(root: RootCause, causes: readonly RootCause[]): readonly
     ({ finding: { kind, trigger, traits = [] } }) =>
       lossKinds.includes(kind) &&
       trigger === 'fault' &&
-      !traits.some((trait) => otherFaults.includes(trait)),
+      !otherFaults.some((fault) => traits.includes(fault)),
   );
   const histories = [root, ...losses].flatMap(({ properties, symptoms }) =>
     [...properties, ...symptoms].map(placeOf),

@@ -9,6 +9,7 @@ import { weighted } from '../../../models/oracle/requests';
 import { op } from '../../../src/history';
 import type { Capability } from '../../targets/target';
 import { damageSteps, losses } from '../faults/draw';
+import { faultNames, lastingFaults } from '../faults/shapes';
 import type { Limits, OfferedFlags } from '../format/flags';
 import {
   FILLED_KEY,
@@ -61,16 +62,24 @@ const anyMember = ({ members }: Setting): fc.Arbitrary<MemberChoice> => fc.nat(m
 const leaseSample: Request = { f: 'leaseGrant', value: { ttlSeconds: LONG_TTL_SECONDS } };
 
 function optionsOfFault(f: FaultName, bySnapshot: boolean): fc.Arbitrary<object> {
-  if (f === 'power') return losses;
-  // A snapshot needs the others to go on, which a one-way partition may prevent.
-  if (f !== 'partition' || bySnapshot) return fc.constant({});
-  return fc.constantFrom({}, {}, { direction: 'in' }, { direction: 'out' });
+  switch (f) {
+    case 'kill':
+    case 'stop':
+    case 'pause':
+      return fc.constant({});
+    case 'partition':
+      // A snapshot needs the others to go on, which a one-way partition may prevent.
+      if (bySnapshot) return fc.constant({});
+      return fc.constantFrom({}, {}, { direction: 'in' }, { direction: 'out' });
+    case 'power':
+      return losses;
+  }
 }
 
 /** A fault and its end, at once or after other steps. The member may then take over as leader. */
 function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Arbitrary<Episode> {
   const { members, has } = setting;
-  const canHitAll = !bySnapshot && f !== 'partition' && f !== 'pause';
+  const canHitAll = !bySnapshot && lastingFaults[f].healedBy === 'start';
   const member = weighted<MemberChoice | 'all'>(
     [3, anyMember(setting)],
     [1, fc.constant('leader')],
@@ -96,11 +105,13 @@ function faultEpisode(f: FaultName, setting: Setting, bySnapshot = false): fc.Ar
     });
 }
 
-const faultFeature = (f: FaultName, ...needs: readonly Capability[]): Feature => ({
-  needs,
+const faultFeature = (f: FaultName): Feature => ({
+  needs: lastingFaults[f].needs,
   isForKubernetes: true,
   episode: (setting) => faultEpisode(f, setting),
+  ...(lastingFaults[f].healedBy === 'mendLinks' && { cost: 'peers' }),
 });
+const faultFeatures = Object.fromEntries(faultNames.map((f) => [f, faultFeature(f)]));
 
 const membershipEpisode = (setting: Setting): fc.Arbitrary<Episode> =>
   fc
@@ -285,11 +296,7 @@ export const features = tableOf({
         (['alarmRaise', 'alarmDisarm'] as const).map((f) => [{ f, value: { alarm } }]),
       ),
   },
-  kill: faultFeature('kill', 'kill'),
-  stop: faultFeature('stop', 'stop'),
-  pause: faultFeature('pause', 'pause'),
-  partition: { ...faultFeature('partition', 'partition'), cost: 'peers' },
-  power: faultFeature('power', 'power', 'kill'),
+  ...(faultFeatures as Record<FaultName, Feature>),
   // `faults/draw.ts` gives the faults of these two features to the steps of the others.
   fileCalls: { needs: ['fileCalls', 'kill'], isForKubernetes: true },
   messages: { cost: 'peers', needs: ['messages', 'kill'], excludes: 'tls', isForKubernetes: true },

@@ -7,7 +7,7 @@ import { isRepeatable, messageKinds } from '../../targets/intercepted';
 import { oneIn } from '../draw/requests';
 import { isRequest, type Step } from '../format/plan';
 import { isTxnOperation } from '../format/requestShapes';
-import { messageActions, type FaultAtMessage, type StepFault } from './shapes';
+import { faultsAtMessages, type FaultAtMessage, type StepFault } from './shapes';
 
 /** The features that give faults to the steps of a case. */
 interface Setting {
@@ -71,7 +71,7 @@ const stepsPerFault = { keyRequest: 24, otherRequest: 8, recovery: 2 };
 
 /** Draws the fault of a step, if it gets one. */
 export function faultsOf(step: Step, setting: Setting): fc.Arbitrary<StepFault | undefined> {
-  const families = groupBy(Object.entries(generators), ([f]) => f in messageActions || f);
+  const families = groupBy(Object.entries(generators), ([f]) => f in faultsAtMessages || f);
   const choices = [...families.values()]
     .map((family) => family.flatMap(([, generate]) => generate(setting)))
     .filter((family) => family.length > 0)

@@ -25,8 +25,9 @@ import type { RunningCluster } from '../../targets/target';
 import { settleAll } from '../../waits/wait';
 import { without } from '../format/shapes';
 import {
+  faultsAtCalls,
   isAtMessage,
-  messageActions,
+  faultsAtMessages,
   selectsCall,
   type FaultAtCall,
   type FaultAtMessage,
@@ -130,7 +131,7 @@ async function armAtMessage(
   byIds: ReadonlyMap<bigint, string> | undefined,
 ): Promise<Disarm> {
   if (!cluster.capabilities.has('messages')) throw new Undecided(`this cluster lacks ${f}`);
-  const action = messageActions[f];
+  const action = faultsAtMessages[f].action;
   const trap = await MessageTrap.set(cluster, { senders, kinds, action }, byIds);
   return async () => {
     await trap.remove();
@@ -143,9 +144,10 @@ async function armAtMessage(
 
 function armAtCall(cluster: RunningCluster, fault: FaultAtCall, names: readonly string[]): Disarm {
   const { f } = fault;
+  const { description, isCrash } = faultsAtCalls[f];
   if (f === 'power') assertCanLosePower(cluster, names, fault.state !== undefined);
   const loss = cluster.capabilities.has('power') ? lossIn(fault) : undefined;
-  const isAtCall = selectsCall(fault) || f === 'error' || f === 'hold';
+  const isAtCall = selectsCall(fault) || !isCrash;
   // A member that gets an error goes on until the step ends, to show what it makes of it.
   const delayMs = f === 'error' ? Infinity : CRASH_DELAY_MS;
   const traps = (isAtCall ? names : []).map(
@@ -159,10 +161,10 @@ function armAtCall(cluster: RunningCluster, fault: FaultAtCall, names: readonly 
   return async () => {
     const places = names.map((name, i) => {
       const hit = traps[i]?.hit;
-      if (hit) return `${name} gets ${faultDescriptions[f]} at a call to ${hit.call} ${hit.file}`;
+      if (hit) return `${name} gets ${description} at a call to ${hit.call} ${hit.file}`;
       return f === 'hold'
         ? `no call of ${name} is held`
-        : `${name} gets ${faultDescriptions[f === 'power' ? f : 'kill']} after this step`;
+        : `${name} gets ${isCrash ? description : faultsAtCalls.kill.description} after this step`;
     });
     const effect = await effectOf(
       places.join(', '),
@@ -171,10 +173,3 @@ function armAtCall(cluster: RunningCluster, fault: FaultAtCall, names: readonly 
     return { ...effect, crashed: f === 'hold' ? [] : names };
   };
 }
-
-export const faultDescriptions: Readonly<Record<FaultAtCall['f'], string>> = {
-  kill: 'a kill',
-  power: 'a power failure',
-  hold: 'a held call',
-  error: 'an I/O error',
-};

@@ -1,6 +1,8 @@
 /**
  * The faults that a plan can name. A lasting fault is a step of its own, and ends at `recover`.
  * Any other is the field `fault` of a step, and is active only while that step runs.
+ *
+ * Each fault is one row of a table here, from which the other files derive their lists.
  */
 import { stateNamed } from '../../../src/disk/crashState';
 import { damageKinds } from '../../faults/fileDamage';
@@ -10,10 +12,10 @@ import {
   messageKinds,
   type MessageKind,
 } from '../../targets/intercepted';
+import type { Capability } from '../../targets/target';
 import {
   byName,
   count,
-  each,
   flag,
   listOf,
   memberOr,
@@ -21,9 +23,25 @@ import {
   record,
   shape,
   text,
+  type RecordShape,
   type Shape,
   type VariantOf,
 } from '../format/shapes';
+
+interface Row {
+  readonly shape: RecordShape;
+  /** The fault in the trigger of a defect, most general first. Stored plans hold these names. */
+  readonly conditions: readonly string[];
+}
+
+type Table = Readonly<Record<string, Row>>;
+type ShapesOf<Rows extends Table> = { [F in keyof Rows]: Rows[F]['shape'] };
+type FaultIn<Rows extends Table> = VariantOf<ShapesOf<Rows>>;
+
+function shapesOf<Rows extends Table>(rows: Rows): ShapesOf<Rows> {
+  const shapes = Object.entries(rows).map(([f, row]) => [f, row.shape]);
+  return Object.fromEntries(shapes) as ShapesOf<Rows>;
+}
 
 const member = memberOr('leader', 'recovered', 'all');
 
@@ -40,13 +58,62 @@ const loss = {
 /** With `isUnderLoad`, other clients write at full speed when the fault comes. */
 const lasting = { member, isUnderLoad: flag };
 
+/** A fault that is healed by `mendLinks` gets a cluster with proxies between its members. */
+export type Healing = 'start' | 'resume' | 'mendLinks';
+
+interface LastingRow extends Row {
+  readonly needs: readonly Capability[];
+  readonly healedBy: Healing;
+  /** Whether the member runs on without a quorum, which its health endpoints must report. */
+  readonly isolates: boolean;
+}
+
 export const lastingFaults = {
-  ...each(['kill', 'stop', 'pause'], record({}, lasting)),
-  /** With a `direction`, the member loses only its incoming or its outgoing traffic. */
-  partition: record({}, { ...lasting, direction: oneOf('in', 'out') }),
-  power: record({}, { ...lasting, ...loss }),
-};
-export type LastingFault = VariantOf<typeof lastingFaults>;
+  kill: {
+    shape: record({}, lasting),
+    conditions: ['restart'],
+    needs: ['kill'],
+    healedBy: 'start',
+    isolates: false,
+  },
+  stop: {
+    shape: record({}, lasting),
+    conditions: ['restart', 'stop'],
+    needs: ['stop'],
+    healedBy: 'start',
+    isolates: false,
+  },
+  pause: {
+    shape: record({}, lasting),
+    conditions: ['pause'],
+    needs: ['pause'],
+    healedBy: 'resume',
+    isolates: false,
+  },
+  partition: {
+    /** With a `direction`, the member loses only its incoming or its outgoing traffic. */
+    shape: record({}, { ...lasting, direction: oneOf('in', 'out') }),
+    conditions: ['partition'],
+    needs: ['partition'],
+    healedBy: 'mendLinks',
+    isolates: true,
+  },
+  power: {
+    shape: record({}, { ...lasting, ...loss }),
+    conditions: ['restart', 'power'],
+    needs: ['power', 'kill'],
+    healedBy: 'start',
+    isolates: false,
+  },
+} satisfies Record<string, LastingRow>;
+
+export const lastingShapes = shapesOf(lastingFaults);
+export type LastingFault = FaultIn<typeof lastingFaults>;
+export const faultNames = Object.keys(lastingFaults) as readonly LastingFault['f'][];
+
+export function faultsHealedBy(healing: Healing): readonly LastingFault['f'][] {
+  return faultNames.filter((f) => lastingFaults[f].healedBy === healing);
+}
 
 /** Damages a file of a stopped member, reads from that member, and then replaces it. */
 export const damage = record(
@@ -66,48 +133,95 @@ const atCall = {
   afterMs: count,
 };
 
-const callFaults = {
-  ...each(['kill', 'hold'], record({}, atCall)),
-  ...each(['power', 'error'], record({}, { ...atCall, ...loss })),
-};
-export type FaultAtCall = VariantOf<typeof callFaults>;
+interface CallRow extends Row {
+  readonly description: string;
+  /** The features that the fault uses even if it selects no call. */
+  readonly features: readonly ('kill' | 'power' | 'fileCalls')[];
+  /** A crash can follow its step. Any other fault takes effect only at a call. */
+  readonly isCrash: boolean;
+}
+
+export const faultsAtCalls = {
+  kill: {
+    shape: record({}, atCall),
+    conditions: ['restart'],
+    description: 'a kill',
+    features: ['kill'],
+    isCrash: true,
+  },
+  hold: {
+    shape: record({}, atCall),
+    conditions: ['with hold'],
+    description: 'a held call',
+    features: ['kill'],
+    isCrash: false,
+  },
+  power: {
+    shape: record({}, { ...atCall, ...loss }),
+    conditions: ['restart', 'power'],
+    description: 'a power failure',
+    features: ['power'],
+    isCrash: true,
+  },
+  error: {
+    shape: record({}, { ...atCall, ...loss }),
+    conditions: ['restart', 'with error'],
+    description: 'an I/O error',
+    features: ['kill', 'fileCalls'],
+    isCrash: false,
+  },
+} satisfies Record<string, CallRow>;
 
 /** `member` selects the senders. Default: all. */
 const atMessages = (kinds: readonly MessageKind[]) =>
   record({ kinds: listOf(oneOf(...kinds)) }, { member });
 
-const disturbances = {
-  ...each(['holdMessages', 'dropMessages'], atMessages(messageKinds)),
-  repeatMessages: atMessages(messageKinds.filter(isRepeatable)),
-};
-/** The kill follows the first such message. */
-const killsAtMessages = each(['killSender', 'killReceiver'], atMessages(messageKinds));
+interface MessageRow extends Row {
+  /** What the fault does, as `chaos/faults` names it. */
+  readonly action: string;
+}
 
-export type Disturbance = VariantOf<typeof disturbances>;
-export type KillAtMessage = VariantOf<typeof killsAtMessages>;
+const anyMessages = atMessages(messageKinds);
+const disturbances = {
+  holdMessages: { shape: anyMessages, conditions: ['with holdMessages'], action: 'hold' },
+  dropMessages: { shape: anyMessages, conditions: ['with dropMessages'], action: 'drop' },
+  repeatMessages: {
+    shape: atMessages(messageKinds.filter(isRepeatable)),
+    conditions: ['with repeatMessages'],
+    action: 'repeat',
+  },
+} as const satisfies Record<string, MessageRow>;
+
+/** The kill follows the first such message. */
+const killsAtMessages = {
+  killSender: {
+    shape: anyMessages,
+    conditions: ['restart', 'with killSender'],
+    action: 'killSender',
+  },
+  killReceiver: {
+    shape: anyMessages,
+    conditions: ['restart', 'with killReceiver'],
+    action: 'killReceiver',
+  },
+} as const satisfies Record<string, MessageRow>;
+
+export const faultsAtMessages = { ...disturbances, ...killsAtMessages };
+export const stepFaults = { ...faultsAtCalls, ...faultsAtMessages };
+
+export type FaultAtCall = FaultIn<typeof faultsAtCalls>;
+export type Disturbance = FaultIn<typeof disturbances>;
+export type KillAtMessage = FaultIn<typeof killsAtMessages>;
 export type FaultAtMessage = Disturbance | KillAtMessage;
 export type StepFault = FaultAtCall | FaultAtMessage;
 
-export const callFault: Shape<FaultAtCall> = byName(callFaults);
-export const disturbance: Shape<Disturbance> = byName(disturbances);
-export const killAtMessage: Shape<KillAtMessage> = byName(killsAtMessages);
-export const stepFault: Shape<StepFault> = byName({
-  ...callFaults,
-  ...disturbances,
-  ...killsAtMessages,
-});
-
-/** What each fault at a message does, as `chaos/faults` names it. */
-export const messageActions = {
-  holdMessages: 'hold',
-  dropMessages: 'drop',
-  repeatMessages: 'repeat',
-  killSender: 'killSender',
-  killReceiver: 'killReceiver',
-} as const satisfies Record<FaultAtMessage['f'], string>;
+export const callFault: Shape<FaultAtCall> = byName(shapesOf(faultsAtCalls));
+export const disturbance: Shape<Disturbance> = byName(shapesOf(disturbances));
+export const killAtMessage: Shape<KillAtMessage> = byName(shapesOf(killsAtMessages));
+export const stepFault: Shape<StepFault> = byName(shapesOf(stepFaults));
 
 export function isAtMessage(fault: StepFault): fault is FaultAtMessage {
-  return fault.f in messageActions;
+  return fault.f in faultsAtMessages;
 }
 
 /** Whether a fault waits for a file call, and does not simply follow its step. */

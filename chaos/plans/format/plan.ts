@@ -7,7 +7,7 @@
  * A negative revision in a request counts back from the newest one, which is -1.
  */
 import { categories } from '../../../models/check';
-import { damage, lastingFaults, stepFault, type LastingFault } from '../faults/shapes';
+import { damage, lastingShapes, stepFault, type LastingFault } from '../faults/shapes';
 import { ledgerShape, ledgerSteps } from './ledgerSteps';
 import {
   byName,
@@ -106,7 +106,7 @@ const category = oneOf(...categories);
 export const label = { kind: text, title: text, category, traits: listOf(text) };
 
 const clusterSteps = {
-  ...lastingFaults,
+  ...lastingShapes,
   ...ledgerSteps,
   damage,
   /** The leader gets the request, unless it is the changed member or `atFollower` is set. */
@@ -173,7 +173,7 @@ export function isRequest(step: Step): step is RequestStep {
 }
 
 export function isFault(step: Step): step is StepOf<FaultName> {
-  return step.f in lastingFaults;
+  return step.f in lastingShapes;
 }
 
 /** Whether a step is a fault, or has one. */

@@ -9,7 +9,7 @@ export type OptionsOf<F extends Fields> = Partial<ValuesOf<F>>;
 type NoFields = Record<never, Shape>;
 
 /** The shape of an object. It also accepts the optional fields in `more`. */
-type RecordShape<T = unknown> = (value: unknown, path: string, more?: Fields) => T;
+export type RecordShape<T = unknown> = (value: unknown, path: string, more?: Fields) => T;
 type Variants = Readonly<Record<string, RecordShape>>;
 
 /** The objects whose field `f` names the shape of their other fields. */

@@ -5,7 +5,7 @@ import { groupBy } from '../../../src/basics/lists';
 import { plainMessage } from '../../../src/client';
 import { leavesOf } from '../../../src/history';
 import { abbreviateHuge } from '../calls/text';
-import { isAtMessage, selectsCall, type StepFault } from '../faults/shapes';
+import { faultsAtCalls, isAtMessage, selectsCall, type StepFault } from '../faults/shapes';
 import { inspections, isEtcdRequest } from './requestShapes';
 import { traitsOfRequest } from './requestTraits';
 import type { FeatureName } from '../draw/features';
@@ -87,8 +87,8 @@ export const featuresOfStep = cached((step: Step): readonly FeatureName[] => {
 export function featuresOfFault(fault: StepFault | undefined): readonly FeatureName[] {
   if (fault === undefined) return [];
   if (isAtMessage(fault)) return ['messages'];
-  const crash = fault.f === 'power' ? 'power' : 'kill';
-  return fault.f === 'error' || selectsCall(fault) ? [crash, 'fileCalls'] : [crash];
+  const { features } = faultsAtCalls[fault.f];
+  return selectsCall(fault) ? [...new Set([...features, 'fileCalls' as const])] : features;
 }
 
 export function featuresOfCluster({ flags = [], tls, keys }: ClusterPlan): readonly FeatureName[] {

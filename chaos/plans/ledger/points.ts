@@ -8,8 +8,7 @@
  */
 import { stateNamed, type CrashState } from '../../../src/disk/crashState';
 import { callFaults } from '../../faults/fileCallTrap';
-import { faultDescriptions } from '../faults/inject';
-import { isAtMessage, type FaultAtCall, type StepFault } from '../faults/shapes';
+import { faultsAtCalls, isAtMessage, type FaultAtCall, type StepFault } from '../faults/shapes';
 import { activityNames, type ActivityName } from '../format/ledgerSteps';
 import type { Step } from '../format/plan';
 import { activities } from './activities';
@@ -71,7 +70,7 @@ export function attemptNamed(name: string): Attempt | undefined {
 
 function describeFault(fault: FaultAtCall): string {
   const { point = fault.call && `${fault.call}:any file` } = fault;
-  const name = faultDescriptions[fault.f];
+  const name = faultsAtCalls[fault.f].description;
   const changes = stateOf(fault)?.losses.map(({ label }) => label.replace(':', ' ')) ?? [];
   if (point === undefined && changes.length > 0)
     return `${name} with an unsynced change (${changes.join(', ')})`;

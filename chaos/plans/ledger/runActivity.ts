@@ -9,8 +9,8 @@ import {
 } from '../../faults/fileCallTrap';
 import type { FileCall } from '../../targets/intercepted';
 import { Undecided, Unsupported, type ProvenFinding } from '../../stage';
-import { callSelector, faultDescriptions, lossIn, withState } from '../faults/inject';
-import { selectsCall, type FaultAtCall } from '../faults/shapes';
+import { callSelector, lossIn, withState } from '../faults/inject';
+import { faultsAtCalls, selectsCall, type FaultAtCall } from '../faults/shapes';
 import type { ActivityName } from '../format/ledgerSteps';
 import type { StepOutcome, Trace } from './outcome';
 import { describeAttempt, stateOf, type Attempt } from './points';
@@ -155,7 +155,7 @@ async function injectInto(
   const onHit = ({ call, file }: FileCall): void =>
     stage.noteFault(
       selectsCall(fault)
-        ? `${name} is about to ${call} ${file}, and gets ${faultDescriptions[f]} there`
+        ? `${name} is about to ${call} ${file}, and gets ${faultsAtCalls[f].description} there`
         : `the disk of ${name} delays the syncs of a change`,
     );
   const injected = (built: BuiltState | undefined): Hit => {

@@ -9,7 +9,7 @@ import { Random } from '../../stage/random';
 import { Undecided } from '../../stage';
 import { maskedName } from '../../targets/fileCalls/fileGate';
 import { arm, withState } from '../faults/inject';
-import { isAtMessage, selectsCall } from '../faults/shapes';
+import { faultsAtCalls, isAtMessage, selectsCall } from '../faults/shapes';
 import { nameOfFlag } from '../format/flags';
 import { kinds } from '../format/kinds';
 import type { FaultName, MemberChoice, Plan, RequestStep, Step, StepOf } from '../format/plan';
@@ -120,8 +120,7 @@ export class FaultSteps {
     );
     const isOneWay = members.isDisturbed && step.f !== 'recover';
     // A crash that only follows its step leaves the responses to that step as certain as any.
-    const isCalm =
-      !isAtMessage(fault) && !selectsCall(fault) && (fault.f === 'kill' || fault.f === 'power');
+    const isCalm = !isAtMessage(fault) && !selectsCall(fault) && faultsAtCalls[fault.f].isCrash;
     members.isDisturbed ||= !isCalm;
     const working = work().then(() =>
       scene.sleep(isAtMessage(fault) ? DISTURBANCE_MS : isCalm ? 0 : LINGER_MS),

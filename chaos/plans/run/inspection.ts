@@ -6,6 +6,7 @@ import { AlarmType, type AlarmMember, type StatusResponse } from '../../../src/a
 import { reasonIn, type Method } from '../../../src/client';
 import { sendHttp, urlAt, type HttpResponse } from '../../../src/client/http';
 import { op } from '../../../src/history';
+import { lastingFaults } from '../faults/shapes';
 import { kinds } from '../format/kinds';
 import { CaseFailure, type Failure } from './failure';
 import type { Members } from './members';
@@ -209,9 +210,10 @@ export class Inspection {
     const voters = members.withRole('voter');
     if (members.isDisturbed || voters.length < 2 || !scene.cluster.capabilities.has('leader'))
       return [];
-    const isCutOff = (member: number): boolean =>
-      !members.serving.includes(member) &&
-      (members.faults.get(member) ?? 'partition') === 'partition';
+    const isCutOff = (member: number): boolean => {
+      const fault = members.faults.get(member);
+      return fault ? lastingFaults[fault].isolates : !members.serving.includes(member);
+    };
     const failures = voters.filter(isCutOff).flatMap((member) =>
       ['/health', '/readyz'].map(async (path) => {
         const response = await this.get(member, path, DOUBTFUL_MS);

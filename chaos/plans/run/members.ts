@@ -9,7 +9,7 @@ import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { watchForPanic } from '../../targets/logFiles';
 import { pollUntil } from '../../waits/wait';
 import { injectLasting } from '../faults/inject';
-import type { LastingFault } from '../faults/shapes';
+import { lastingFaults, type Healing, type LastingFault } from '../faults/shapes';
 import { kinds } from '../format/kinds';
 import type { FaultName, MemberChoice } from '../format/plan';
 import type { Role } from '../format/symptoms';
@@ -186,13 +186,14 @@ export class Members {
 
   private async heal(absent: readonly number[], needsSnapshot: boolean): Promise<void> {
     const { cluster } = this.scene;
-    if ([...this.faults.values()].includes('partition')) await cluster.mendAll();
-    await this.forEach(absent, (name, member) => {
-      const fault = this.faults.get(member);
+    if (absent.some((member) => this.healingOf(member) === 'mendLinks')) await cluster.mendAll();
+    const healings: Record<Healing, (name: string) => unknown> = {
+      start: (name) => cluster.start(name),
+      resume: (name) => cluster.resume(name),
       // The old connections would still deliver the entries that they have buffered.
-      if (fault === 'partition') return needsSnapshot && cluster.breakConnections(name);
-      return fault === 'pause' ? cluster.resume(name) : cluster.start(name);
-    });
+      mendLinks: (name) => needsSnapshot && cluster.breakConnections(name),
+    };
+    await this.forEach(absent, (name, member) => healings[this.healingOf(member) ?? 'start'](name));
     this.faults.clear();
     this.isDisturbed = false;
     for (const member of absent) this.markRecovered(member);
@@ -206,9 +207,15 @@ export class Members {
     for (const member of crashed) {
       this.markRecovered(member);
       // The fault may have killed a paused member.
-      if (this.faults.get(member) === 'pause') this.faults.delete(member);
+      if (this.healingOf(member) === 'resume') this.faults.delete(member);
     }
     await this.settle();
+  }
+
+  /** Returns how the fault of a member is healed, if it has one. */
+  healingOf(member: number): Healing | undefined {
+    const fault = this.faults.get(member);
+    return fault && lastingFaults[fault].healedBy;
   }
 
   isDown(member: number): boolean {

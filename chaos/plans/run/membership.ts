@@ -58,14 +58,14 @@ export class Membership {
     if (members.roles[member] === 'removed' || others.length === 0) return;
     // A member that is away learns of the change later, if the others have a quorum without it.
     const keepsQuorum = 2 * members.serving.filter((one) => one !== member).length > others.length;
-    const sharesCut = members.faults.get(member) === 'partition' && members.faults.size > 1;
+    const sharesCut = members.healingOf(member) === 'mendLinks' && members.faults.size > 1;
     if (!keepsQuorum || sharesCut) await members.recover();
     // A member exits when it learns that it was removed.
     cluster.allowExit(name);
     await this.apply(member, 'removed', `remove ${name}`, (asked, ID) =>
       scene.call(asked, ClusterService.memberRemove, { ID }),
     );
-    if (members.faults.get(member) === 'partition') await cluster.mendAll();
+    if (members.healingOf(member) === 'mendLinks') await cluster.mendAll();
     members.faults.delete(member);
     members.recovered.delete(member);
     const isDown = (): boolean => members.isDown(member);

@@ -3,12 +3,16 @@ import { sum } from '../../../src/basics/lists';
 import { MIB } from '../../../src/basics/sizes';
 import type { TargetOptions } from '../../targets/makeTarget';
 import type { FeatureName } from '../draw/features';
+import { faultNames, faultsHealedBy, lastingFaults } from '../faults/shapes';
 import type { Plan, RequestStep, Step } from '../format/plan';
 import { featuresOfStep } from '../format/traits';
 import { blockingRpcs } from '../calls/rpcs';
 import type { Limits } from '../format/flags';
 
 const TRANSFER_MS_PER_MIB = 5_000;
+const powerFaults = faultNames.filter((f) =>
+  lastingFaults[f].needs.some((need) => need === 'power'),
+);
 
 /** Returns the options of the cheapest cluster that can run the plan. */
 export function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
@@ -22,9 +26,9 @@ export function clusterOptionsFor({ cluster, steps }: Plan): TargetOptions {
     electionTicks: 5,
     cheapHashes: true,
     cheapStarts: true,
-    partitions: uses('partition', 'messages'),
+    partitions: uses(...faultsHealedBy('mendLinks'), 'messages'),
     ...(has('upgrade') && { upgraded: 0 }),
-    ...(uses('power', 'fileCalls') && { fileCalls: true, disks: 'logged' }),
+    ...(uses(...powerFaults, 'fileCalls') && { fileCalls: true, disks: 'logged' }),
     ...(uses('messages') && { messages: true }),
     ...(cluster.tls === true && { tls: true }),
   };

@@ -6,6 +6,7 @@ import { findingKinds } from '../../../models';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { op, type OutputOf } from '../../../src/history';
 import { create } from '../../../src/kubernetes/requests';
+import { faultsHealedBy } from '../faults/shapes';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
 import { passwords, SHORT_TTL_SECONDS, type Request } from '../format/plan';
@@ -25,7 +26,7 @@ const noLease = ['etcdserver: requested lease not found', 'lease not found'] as 
 
 /** An expiry is slow, so it is probed only after leases, or after a member loaded its state. */
 const leaseFeatures = ['leases', 'expiry'] as const;
-const loadingFeatures = ['kill', 'stop', 'power', 'snapshot', 'membership'] as const;
+const loadingFeatures = [...faultsHealedBy('start'), 'snapshot', 'membership'] as const;
 
 /** With this step, a case probes leases without any fault. */
 const leasedPut = op.put('a', '1', { lease: '1' });

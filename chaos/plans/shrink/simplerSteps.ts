@@ -8,8 +8,8 @@ import {
 } from '../../../src/disk/crashState';
 import { simplerMessages } from '../calls/text';
 import { hasOperations } from '../draw/transactions';
-import type { LastingFault, StepFault } from '../faults/shapes';
-import { deliveryFields, isRequest, type Step } from '../format/plan';
+import { lastingFaults, type LastingFault, type StepFault } from '../faults/shapes';
+import { deliveryFields, isFault, isRequest, type Step } from '../format/plan';
 import { isTxnOperation } from '../format/requestShapes';
 import { without } from '../format/shapes';
 import { simplerLists } from './simplerLists';
@@ -44,7 +44,7 @@ export function simplerSteps(step: Step, { keepsRequests, unsynced }: StepLimits
     ...withLessOf(step, ['times', 'padding', 'count']),
     ...fault.map((one) => ({ ...step, fault: one }) as Step),
   ];
-  if (step.f === 'stop' || step.f === 'power')
+  if (isFault(step) && lastingFaults[step.f].healedBy === 'start')
     return [...plainer, ...simplerFaults(step, unsynced)];
   if (step.f === 'compare') return [{ f: 'recover' }];
   if (step.f === 'diverge')

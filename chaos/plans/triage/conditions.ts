@@ -8,6 +8,7 @@
 import { cached } from '../../../src/basics/cached';
 import { leavesOf, mapFields, op } from '../../../src/history';
 import { create } from '../../../src/kubernetes/requests';
+import { faultNames, lastingFaults, stepFaults } from '../faults/shapes';
 import { nameOfFlag } from '../format/flags';
 import {
   deliveryFields,
@@ -28,14 +29,10 @@ import type { Counterexample } from './defects';
 const synonyms: Readonly<Record<string, readonly string[]>> = {
   put: ['write'],
   delete: ['write', 'delete'],
-  kill: ['restart'],
-  stop: ['restart', 'stop'],
-  power: ['restart', 'power'],
-  'with kill': ['restart'],
-  'with power': ['restart', 'power'],
-  'with error': ['restart', 'with error'],
-  'with killSender': ['restart', 'with killSender'],
-  'with killReceiver': ['restart', 'with killReceiver'],
+  ...Object.fromEntries(faultNames.map((f) => [f, lastingFaults[f].conditions])),
+  ...Object.fromEntries(
+    Object.entries(stepFaults).map(([f, row]) => [`with ${f}`, row.conditions]),
+  ),
   'under load': ['write', 'under load'],
   'by snapshot': ['snapshot'],
   fill: ['alarm', 'NOSPACE'],
@@ -50,7 +47,7 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
   section: [],
 };
 /** A member misses entries in any of these ways before it needs a snapshot. */
-const absences = ['restart', 'partition', 'pause'];
+const absences = faultNames.map((f) => lastingFaults[f].conditions[0]!);
 /** These flags only make a condition quick to reach. */
 const meansOf: Readonly<Record<string, RegExp>> = { snapshot: /^--snapshot-/, NOSPACE: /^--quota/ };
 

@@ -5,7 +5,7 @@
 import { counted, listed } from '../../../../src/basics/words';
 import { resumePaused } from '../../../faults/healing';
 import type { Random } from '../../../stage/random';
-import { messageActions } from '../../faults/shapes';
+import { faultsAtMessages } from '../../faults/shapes';
 import type { Step, StepOf } from '../../format/plan';
 import type { StepOutcome } from '../outcome';
 import type { Testbed } from '../testbed';
@@ -32,7 +32,7 @@ async function disturb(context: Context, step: StepOf<'traffic'>): Promise<void>
   const { testbed, network, random } = context;
   const { stage, ledger, endpoints } = testbed;
   const { fault, percent = 100, ms, trigger } = step;
-  const action = fault === undefined ? 'pass' : messageActions[fault.f];
+  const action = fault === undefined ? 'pass' : faultsAtMessages[fault.f].action;
   const { kinds = [] } = fault ?? {};
   stage.note(`clients read and write${fault ? `; ${action} ${percent}% of ${listed(kinds)}` : ''}`);
   const coin = random.stream(`disturbance ${random.fraction()}`);
