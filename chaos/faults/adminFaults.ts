@@ -5,6 +5,7 @@ import { clientOf, storeClient } from '../targets/storeClient';
 import { isTargetError, TargetError, type RunningCluster } from '../targets/target';
 import { waitFor } from '../waits/wait';
 import { defineFault, each, faultsIn, type Aim, type Fault } from './fault';
+import { nothingToHeal } from './healing';
 
 const COLOUR = '#7d8c3a';
 const adminFault = faultsIn(COLOUR);
@@ -126,6 +127,7 @@ export function compaction(): Fault {
         return compacted.type === 'ok' || isDone ? current : compacted;
       });
     },
+    heal: nothingToHeal,
   });
 }
 
@@ -144,6 +146,7 @@ export function defragment(aim: Aim = 'leader'): Fault {
         throw new TargetError(code, `defragment: ${outcome.code}: ${outcome.error}`);
       }
     },
+    heal: nothingToHeal,
   });
 }
 
@@ -163,5 +166,6 @@ export function moveLeader(): Fault {
       using client = clientOf(cluster, { timeoutMs: REQUEST_MS });
       assertImplemented('leader transfer', await client.moveLeader(memberId, { endpoint }));
     },
+    heal: nothingToHeal,
   });
 }

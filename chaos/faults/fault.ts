@@ -38,10 +38,8 @@ export interface Shading {
 }
 
 /** The definition of a fault. Its chart label is derived from its name. */
-export interface FaultParts extends Omit<Fault, 'shading' | 'heal' | 'verifyHealed'> {
+export interface FaultParts extends Omit<Fault, 'shading' | 'verifyHealed'> {
   readonly colour: string;
-  /** Default: there is nothing to undo. */
-  readonly heal?: FaultStep;
   /** Waits for recovery. Default: until all members respond and follow one leader. */
   readonly verifyHealed?: Fault['verifyHealed'];
 }
@@ -75,7 +73,6 @@ export interface Fault {
 
 export function defineFault({ colour, ...parts }: FaultParts): Fault {
   return {
-    heal: () => Promise.resolve(),
     verifyHealed: (cluster, members, options) => untilAllFollowOneLeader(cluster, options, members),
     ...parts,
     shading: { label: parts.name, colour },

@@ -2,6 +2,8 @@
 import { allNames, type Capability, type RunningCluster } from '../targets/target';
 import { each, forEachMember, membersInState, type FaultStep } from './fault';
 
+export const nothingToHeal: FaultStep = () => Promise.resolve();
+
 /** Restores all links of the cluster, whether cut, slow or lossy. */
 export const healLinks: FaultStep = (cluster) => cluster.mendAll();
 

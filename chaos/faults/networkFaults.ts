@@ -5,7 +5,7 @@
 import { allNames, type Capability, type LinkShape, type RunningCluster } from '../targets/target';
 import { pollUntil } from '../waits/wait';
 import { defineFault, describeAim, each, faultsIn, type Aim, type Fault } from './fault';
-import { healLinks } from './healing';
+import { healLinks, nothingToHeal } from './healing';
 
 /** Directed links, each carrying the traffic from `from` to `to`. */
 type Links = readonly (readonly [from: string, to: string])[];
@@ -164,5 +164,5 @@ export function reorder(aim: Aim = 'all', share = 0.25): Fault {
 /** Resets the members' connections, losing data in flight. New connections work. */
 export function reset(aim: Aim = 'all'): Fault {
   const inject = each((cluster, name) => cluster.breakConnections(name));
-  return linkFault('reset', aim, { needs: ['reset'], inject });
+  return linkFault('reset', aim, { needs: ['reset'], inject, heal: nothingToHeal });
 }
