@@ -105,7 +105,7 @@ function importProblems(layer: Layer, source: Source): string[] {
     }
     if (specifier.startsWith('.')) {
       const target = resolve(source, specifier);
-      const allowed = [layer.folder, 'src/basics', ...layer.from].some((folder) =>
+      const allowed = [layer.folder, 'src/base/helpers', ...layer.from].some((folder) =>
         isBelow(target, folder),
       );
       return allowed ? [] : [`${source.path} imports ${target}`];
@@ -210,7 +210,7 @@ const bannedEverywhere: readonly (readonly [RegExp, string])[] = [
 const misnamedConstants: readonly (readonly [RegExp, string])[] = [
   [/^(?:export )?const [a-z]\w* = (?:-?\d[\d_. *]*|'[^']*'|\/.*\/\w*);$/, 'use UPPER_CASE'],
   [/^(?:export )?const [A-Z][A-Z\d_]+\b[^=]* = (?:\{|new (?:Map|Set)\b)/, 'use camelCase'],
-  [/^const (?:KIB|MIB|GIB) =/, 'import it from src/basics/sizes'],
+  [/^const (?:KIB|MIB|GIB) =/, 'import it from src/base/helpers/sizes'],
 ];
 
 /** Files that may create clients: the login check, the one for all runs, and the cleanup. */

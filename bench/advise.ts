@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 
 import { sharedAdvice, type StoreAdvice } from '../src/advice';
 import { KVService } from '../src/api';
-import { KIB, MIB } from '../src/basics/sizes';
+import { KIB, MIB } from '../src/base/helpers/sizes';
 import { FROM_KEY, toWire } from '../src/client';
 import { Member } from './advise/member';
 import { chosenFrom, fail, flagValue, printJson } from './measure';

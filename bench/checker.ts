@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { checkLinearizable, kv, modelNamed, queue, register, set } from '../models';
 import { longWorkloads } from '../properties/checker/longHistories';
-import { sum } from '../src/basics/lists';
+import { sum } from '../src/base/helpers/lists';
 import {
   baselineSets,
   appendHistories,

@@ -11,7 +11,7 @@ import { checkLinearizable, etcdRegister, modelNamed } from '../models';
 import { createReader, encodeHistory, readHistory, type History } from '../src/history';
 import { hardHistory } from '../properties/checker/hardHistories';
 import { longHistory, longWorkloads } from '../properties/checker/longHistories';
-import { optimizeLater } from '../src/runtime/optimizeLater';
+import { optimizeLater } from '../src/base/runtime/optimizeLater';
 import { cpuMs, printJson } from './measure';
 
 const MIB_IN_KIB = 1024;

@@ -26,7 +26,7 @@ import type { Ground } from '../chaos/plans/run/ground';
 import { Turns } from '../chaos/schedule/limiter';
 import { Random } from '../chaos/stage/random';
 import { CASES_DEFAULT } from '../chaos/searches/explore/explore';
-import { groupBy } from '../src/basics/lists';
+import { groupBy } from '../src/base/helpers/lists';
 import { GroupTests, type Trial } from './etcdMutants/groupTests';
 import { buildMutatedEtcd } from './etcdMutants/mutatedEtcd';
 import { printJson } from './measure';

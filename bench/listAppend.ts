@@ -9,7 +9,7 @@
  */
 
 import { checkLinearizable, listAppend } from '../models';
-import { mulberry } from '../src/basics/mulberry';
+import { mulberry } from '../src/base/helpers/mulberry';
 import type { Operation } from '../src/history';
 import { cpuMsOf, loadAverages, median, printJson } from './measure';
 

@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { judgeMemory, median, formatMib, type MemorySample } from '../models/memory';
 import { fail, loadAverages, rounded, printJson } from './measure';
 import { expectOk, inParallel, MeasuredStore } from './memory/store';
-import { KIB, MIB } from '../src/basics/sizes';
+import { KIB, MIB } from '../src/base/helpers/sizes';
 
 /** The store is compacted at this interval, down to `REVISIONS_KEPT` revisions. */
 const COMPACT_EVERY_BYTES = 64 * MIB;

@@ -13,7 +13,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { join, resolve } from 'node:path';
-import { heapRoomFlags } from '../src/runtime/heapRoom';
+import { heapRoomFlags } from '../src/base/runtime/heapRoom';
 import { cpuMs, flagValue } from './measure';
 import { memoryLatencyNs } from './memoryLatency';
 import { SpeedComparison, serveTurns } from './simulatorAgainst';

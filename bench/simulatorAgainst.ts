@@ -138,7 +138,7 @@ function nextReply(version: ChildProcess): Promise<TurnResult> {
 
 /** Returns the V8 heap flags that the version in `directory` uses for its own sweeps. */
 async function heapFlagsIn(directory: string): Promise<readonly string[]> {
-  const path = join(directory, 'dist/src/runtime/heapRoom.js');
+  const path = join(directory, 'dist/src/base/runtime/heapRoom.js');
   const names = (await import(path)) as Readonly<Record<string, string | string[] | undefined>>;
   // Older builds export the heap flags as `HEAP_ROOM_FLAGS` or `HEAP_ROOM_FLAG`.
   return [names['heapRoomFlags'] ?? names['HEAP_ROOM_FLAGS'] ?? names['HEAP_ROOM_FLAG']!].flat();

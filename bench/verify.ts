@@ -16,7 +16,7 @@ import { Worker } from 'node:worker_threads';
 import { diagnose } from '../reports';
 import { checkIdOf } from '../reports/checkNames';
 import type { StoredResult } from '../reports/resultFile';
-import { sum } from '../src/basics/lists';
+import { sum } from '../src/base/helpers/lists';
 import { median } from './server/figures';
 
 const SCRIPT = join(__dirname, '..', 'dist', 'src', 'cli', 'main.js');

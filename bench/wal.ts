@@ -11,11 +11,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { anonymousMiB } from '../chaos/stage/gauges/memorySampler';
 import type { Entry } from '../src/reference/raft/types';
-import { collectGarbage } from '../src/runtime/collectGarbage';
+import { collectGarbage } from '../src/base/runtime/collectGarbage';
 import { FileDisk } from '../src/reference/storage/fileDisk';
 import { LogStore } from '../src/reference/storage/logStore';
 import { cpuMs } from './measure';
-import { KIB, MIB } from '../src/basics/sizes';
+import { KIB, MIB } from '../src/base/helpers/sizes';
 
 const hardState = { term: 1, vote: 1, commit: 0 };
 

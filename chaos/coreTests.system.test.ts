@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
-import { hasProc } from './targets/systemFiles';
+import { hasProc } from '../src/base/runtime/systemFiles';
 
 /** The time limit of `npm run test:chaos`, which a busy machine needs to write 384 MiB. */
 const TIMEOUT_MS = 600_000;

@@ -2,7 +2,7 @@
  * Overwrites one large value thousands of times. A store that bounds its Raft log in entries, not
  * bytes, keeps every copy in memory. Run it with `npm run test:chaos -- memory`.
  */
-import { KIB, MIB } from '../src/basics/sizes';
+import { KIB, MIB } from '../src/base/helpers/sizes';
 import { withCluster } from './api';
 import { store } from './testing/store';
 

@@ -1,5 +1,5 @@
 /** Lookup structures that the models and rules share. */
-import { countWhile } from '../src/basics/countWhile';
+import { countWhile } from '../src/base/helpers/countWhile';
 
 interface Table<Key, Value> {
   get(key: Key): Value | undefined;

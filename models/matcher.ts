@@ -5,7 +5,7 @@
  * it fills the heap. An inconclusive check fails both the assertion and its negation.
  */
 
-import { counted } from '../src/basics/words';
+import { counted } from '../src/base/helpers/words';
 import {
   requireHistory,
   requireModel,

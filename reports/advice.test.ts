@@ -1,5 +1,5 @@
 import type { MemberAdvice, StoreAdvice } from '../src/advice';
-import { MIB } from '../src/basics/sizes';
+import { MIB } from '../src/base/helpers/sizes';
 import { adviceMessage, adviceText } from './advice';
 
 function member(i: number, residentMiB = 46, advice: MemberAdvice['advice'] = []): MemberAdvice {

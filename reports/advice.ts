@@ -17,8 +17,8 @@ import {
   type StoreAdvice,
   type WriteSummary,
 } from '../src/advice';
-import { escapeChat } from '../src/basics/escapes';
-import { COLUMNS_DEFAULT, fitLines, hanging } from '../src/basics/wrap';
+import { escapeChat } from '../src/base/helpers/escapes';
+import { COLUMNS_DEFAULT, fitLines, hanging } from '../src/base/helpers/wrap';
 import { adviceHeadline } from './adviceVerdict';
 import { html, pill, tags, tag, section } from './writers/markup';
 import { table, numeric } from './writers/table';

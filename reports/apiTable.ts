@@ -1,8 +1,8 @@
 /** The conformance table of a store, for a terminal, a README and a page. */
-import { escapeMarkdown } from '../src/basics/escapes';
-import { groupBy } from '../src/basics/lists';
-import { capitalized, counted, listed, plural } from '../src/basics/words';
-import { COLUMNS_DEFAULT, fitLines, hanging, wrap } from '../src/basics/wrap';
+import { escapeMarkdown } from '../src/base/helpers/escapes';
+import { groupBy } from '../src/base/helpers/lists';
+import { capitalized, counted, listed, plural } from '../src/base/helpers/words';
+import { COLUMNS_DEFAULT, fitLines, hanging, wrap } from '../src/base/helpers/wrap';
 import {
   isFailedRow,
   unacceptedCount,

@@ -1,6 +1,6 @@
 /** Says what changed, in the words that the terminal, the summary, the page and the chat share. */
-import { groupBy, sum } from '../src/basics/lists';
-import { counted } from '../src/basics/words';
+import { groupBy, sum } from '../src/base/helpers/lists';
+import { counted } from '../src/base/helpers/words';
 import {
   CHANGED,
   type Reach,

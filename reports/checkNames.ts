@@ -13,7 +13,7 @@ import {
   workloadOfHistory,
 } from './legacy/labels';
 import { type PropertyResult, type TargetReport, checkStates, stateOf } from './runReport';
-import { groupBy } from '../src/basics/lists';
+import { groupBy } from '../src/base/helpers/lists';
 
 /** Returns the name of the check, which is stable across runs. */
 export function checkNameOf({ promise, id }: Pick<PropertyResult, 'promise' | 'id'>): string {

@@ -9,7 +9,7 @@
 import { deflateSync } from 'node:zlib';
 
 import type { Picture, PartitionPicture, RuleResult } from '../models';
-import { counted, plural } from '../src/basics/words';
+import { counted, plural } from '../src/base/helpers/words';
 import type { History, Operation } from '../src/history';
 import { timeScaleOf } from './clock';
 import { encodeColumns } from './columns';

@@ -1,6 +1,6 @@
 /** Describes an operation of any model in one line. etcd operations use the etcd model's format. */
 import { describeOutcome, describeRequest } from '../models/etcd/etcdDescribe';
-import { truncate } from '../src/basics/words';
+import { truncate } from '../src/base/helpers/words';
 import { isFields, formatValue, type Operation } from '../src/history';
 
 const VALUE_CHARACTERS_MAX = 60;

@@ -1,7 +1,7 @@
 /** What a recovery drill measures, and how reports word it. */
 import { bytesText } from '../src/advice';
 import { countText } from '../src/advice/text';
-import { plural } from '../src/basics/words';
+import { plural } from '../src/base/helpers/words';
 import type { CliInvocation } from './invocation';
 
 export const timedSteps = [

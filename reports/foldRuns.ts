@@ -1,5 +1,5 @@
 /** Combines several runs: results with the same id become one result, and no failure is lost. */
-import { groupBy } from '../src/basics/lists';
+import { groupBy } from '../src/base/helpers/lists';
 import { worstOf } from './checkNames';
 import { withSteps } from './checkResults';
 import {

@@ -46,7 +46,7 @@ export { knownDefects } from './diagnosis/versionDefects';
 export { targetText } from './checkNames';
 export { apiMarkdown, apiPage, apiText, type ApiTable } from './apiTable';
 export { answers, type ApiResult, type ApiSource, type ApiTableRow } from './apiRows';
-export { packageDirectory } from '../src/runtime/packageDirectory';
+export { packageDirectory } from '../src/base/runtime/packageDirectory';
 export { mergeRuns } from './mergeRuns';
 export { writeAmongRuns } from './nights/writeAmongRuns';
 export { writeNights } from './nights/writeNights';

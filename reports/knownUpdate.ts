@@ -7,8 +7,8 @@
  */
 import { isMap, isSeq, type Scalar } from 'yaml';
 
-import { groupBy } from '../src/basics/lists';
-import { counted } from '../src/basics/words';
+import { groupBy } from '../src/base/helpers/lists';
+import { counted } from '../src/base/helpers/words';
 import { targetText } from './checkNames';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { isListedFor, isRefuted, listedNamesOf } from './diagnosis/listedDefects';

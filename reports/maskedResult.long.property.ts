@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import fc from 'fast-check';
 
 import { storedBy } from '../properties/stored/testing/versions';
-import type * as Secrets from '../src/runtime/secrets';
+import type * as Secrets from '../src/base/runtime/secrets';
 import { targetLabel } from './checkNames';
 import { diagnose } from './diagnosis/diagnose';
 import type * as Masking from './maskedResult';
@@ -15,7 +15,7 @@ import { wordsIn } from './testing';
 
 function maskingOf(values: readonly string[]): typeof Masking {
   jest.resetModules();
-  jest.requireActual<typeof Secrets>('../src/runtime/secrets').noteVariables({ ...values });
+  jest.requireActual<typeof Secrets>('../src/base/runtime/secrets').noteVariables({ ...values });
   return jest.requireActual('./maskedResult');
 }
 

@@ -8,7 +8,7 @@
 import { cpSync, existsSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
-import { counted } from '../src/basics/words';
+import { counted } from '../src/base/helpers/words';
 import { hasTargets as hasSeveralTargets } from './diagnosis/overview';
 import { foldRuns, type NamedRun } from './foldRuns';
 import { placeOf, plainTitle, checkNameOf, slugOf, targetLabels, targetNameOf } from './checkNames';

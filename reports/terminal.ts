@@ -1,7 +1,7 @@
 /** Renders the checks as a table, and provides helpers for all terminal output. */
-import { escapeTerminal } from '../src/basics/escapes';
-import { counted } from '../src/basics/words';
-import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../src/basics/wrap';
+import { escapeTerminal } from '../src/base/helpers/escapes';
+import { counted } from '../src/base/helpers/words';
+import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../src/base/helpers/wrap';
 import { targetText } from './checkNames';
 import {
   evidencePhrases,

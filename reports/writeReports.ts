@@ -6,13 +6,13 @@ import { createReader, encodeHistory, type History } from '../src/history';
 import { maskedResult } from './maskedResult';
 import { type StoredResult, parseResultJson } from './resultFile';
 import type { RunReport } from './runReport';
-import { writeAtomically } from './writeAtomically';
+import { writeAtomically } from '../src/base/runtime/writeAtomically';
 import { writeBugReports } from './writers/bugReport';
 import { writeHtml } from './writers/html';
 import { writeJson } from './writers/json';
 import { writeJunit } from './writers/junit';
 import { writeMarkdown } from './writers/markdown';
-import { shellWord } from '../src/basics/shell';
+import { shellWord } from '../src/base/helpers/shell';
 
 /** The names of the report files. Each file is written atomically. */
 export const documentNames = ['result.json', 'junit.xml', 'summary.md', 'index.html'] as const;

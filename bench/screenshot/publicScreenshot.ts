@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { diagnose, type RunReport } from '../../reports';
 import { launchBrowser, openRunPage, pixelsOf } from '../../reports/page/testing';
 import { writeHtml } from '../../reports/writers/html';
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import { palettePng } from './palettePng';
 
 /** The text stays legible when a README shows this width at 850 px. */

@@ -1,7 +1,7 @@
 /** The cases of the `server` benchmark. Requests are encoded before the clock starts. */
 import { PutRequest, RangeRequest } from '../../src/api';
 import { frame } from './grpcConnection';
-import { KIB, MIB } from '../../src/basics/sizes';
+import { KIB, MIB } from '../../src/base/helpers/sizes';
 
 export const KEY_COUNT = 10_000;
 

@@ -15,7 +15,7 @@ import {
   type UpstreamIssue,
 } from '../../reports/diagnosis/upstreamIssue';
 import { upstreamIssues } from '../../reports/diagnosis/upstreamIssues';
-import { listed } from '../../src/basics/words';
+import { listed } from '../../src/base/helpers/words';
 import { code, codeList, page, table } from '../../src/testing/reference/markdown';
 import type { ReleaseRecord, Sighting } from './record';
 import { robustnessBugs } from './robustnessBugs';

@@ -16,7 +16,7 @@ import {
   type RegisteredModel,
 } from '../../models';
 import type { CheckResult } from '../../reports';
-import { shellWord } from '../../src/basics/shell';
+import { shellWord } from '../../src/base/helpers/shell';
 import type { History, HistoryMeta } from '../../src/history';
 
 /** The limit for a check during a sweep, and for one after a timeout, which must end soon. */

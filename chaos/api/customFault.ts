@@ -3,7 +3,7 @@ import { defineFault as fromParts, type Aim, type Fault } from '../faults/fault'
 import { healEverything } from '../faults/healing';
 import { capabilities, type Capability, type RunningCluster } from '../targets/target';
 import { checkOptions } from '../targets/checkOptions';
-import { tryReadFile } from '../targets/systemFiles';
+import { tryReadFile } from '../../src/base/runtime/systemFiles';
 import { noteFault, noteIdleFault } from './substance';
 
 /** The members that a fault targets. There is always at least one. */

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 
 import type { Stage } from '../stage';
 import type { Capability } from '../targets/target';
-import { tryListDirectory } from '../targets/systemFiles';
+import { tryListDirectory } from '../../src/base/runtime/systemFiles';
 import { inconclusive, overallVerdict, type CheckResult } from '../../reports';
 import { faultsOf, type TestedFault } from './testedFaults';
 

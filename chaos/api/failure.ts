@@ -5,11 +5,11 @@ import { crashFinding, crashOf } from '../checks/crash';
 import { relocated, reportOf } from '../run/report';
 import { MemberCrash, type Stage } from '../stage';
 import { membersAndHelpers } from '../targets/target';
-import { withoutSecrets } from '../../src/runtime/secrets';
+import { withoutSecrets } from '../../src/base/runtime/secrets';
 import { fileTail } from '../targets/memberProcess';
 import { defineCheck, findingOf } from '../../models';
 import { failed, writeReports, type CheckResult } from '../../reports';
-import { shortened } from '../../src/basics/words';
+import { shortened } from '../../src/base/helpers/words';
 import type { TestState } from './testState';
 
 const LOG_LINES = 5;

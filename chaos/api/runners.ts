@@ -5,7 +5,7 @@
  * read from the state of jest-circus. If neither is available, a test that cannot run fails with
  * the reason instead of passing.
  */
-import { sum } from '../../src/basics/lists';
+import { sum } from '../../src/base/helpers/lists';
 import { chaosMatchers } from './matcher';
 
 export interface TestRunner {

@@ -7,9 +7,9 @@
 import { createHash } from 'node:crypto';
 
 import { kv } from '../../models';
-import { KIB } from '../../src/basics/sizes';
-import { shortened } from '../../src/basics/words';
-import { PAGE_BYTES } from '../../src/disk/changes';
+import { KIB } from '../../src/base/helpers/sizes';
+import { shortened } from '../../src/base/helpers/words';
+import { PAGE_BYTES } from '../../src/base/disk/changes';
 import type { Address } from '../targets/addresses';
 import { checkOptions } from '../targets/checkOptions';
 import type { Random } from '../stage/random';

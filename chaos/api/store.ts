@@ -28,7 +28,7 @@ import {
   noteCredentials,
   noteInheritedCredentials,
   noteVariables,
-} from '../../src/runtime/secrets';
+} from '../../src/base/runtime/secrets';
 
 /** The store to test. Without `binary`, `image`, `command` or `cluster`: the reference store. */
 export interface StoreOptions extends Partial<CustomApi>, PortLayout {

@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { programOutput } from '../../src/runtime/runProgram';
+import { programOutput } from '../../src/base/runtime/runProgram';
 import type { Stage } from '../stage';
 import { TargetError, type UnexpectedExit } from '../targets/target';
 import { makeCertificates } from '../targets/certificates';

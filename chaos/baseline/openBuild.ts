@@ -3,8 +3,8 @@ import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 
 import type { TargetReport } from '../../reports';
-import { isInternalError } from '../../src/basics/internalError';
-import { UsageError } from '../../src/runtime/command/usageError';
+import { isInternalError } from '../../src/base/helpers/internalError';
+import { UsageError } from '../../src/base/runtime/command/usageError';
 import type { ProfileName } from '../workloads/profile';
 import { runTest, type MakeCluster } from '../stage';
 import { Ground } from '../plans/run/ground';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { defineCheck } from '../../models';
 import { passed, skipped, type CheckResult } from '../../reports';
 import { describeRecord } from '../../reports/changeText';
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import type { ActivityName } from '../plans/format/ledgerSteps';
 import { readPlan } from '../plans/format/planFile';
 import { compareRecords } from '../record/compareRecords';

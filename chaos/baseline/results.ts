@@ -11,8 +11,8 @@ import {
 import type { Trial } from '../../reports/changes';
 import { describeTrial } from '../../reports/changeText';
 import type { BaselineComparison } from '../../reports/runReport';
-import { groupBy } from '../../src/basics/lists';
-import { counted } from '../../src/basics/words';
+import { groupBy } from '../../src/base/helpers/lists';
+import { counted } from '../../src/base/helpers/words';
 import type { RecordResults } from '../record/results';
 import { needsTrial } from './trials';
 

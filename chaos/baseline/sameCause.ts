@@ -23,8 +23,8 @@ import type { Outcomes } from '../validate/validate';
 import type { Machine } from '../waits/machine';
 import { culpritOf, damageOf, firstDamage, needsOf } from './firstDamage';
 import type { OpenedBuild } from './openBuild';
-import { groupBy } from '../../src/basics/lists';
-import { cached } from '../../src/basics/cached';
+import { groupBy } from '../../src/base/helpers/lists';
+import { cached } from '../../src/base/helpers/cached';
 import { signatureOfRow } from '../validate/results';
 
 interface Regression {

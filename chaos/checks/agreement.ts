@@ -5,9 +5,9 @@ import {
   findingKinds,
   findingOf,
 } from '../../models';
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { failed, inconclusive, passed, skipped, type CheckResult } from '../../reports';
-import { listed } from '../../src/basics/words';
+import { listed } from '../../src/base/helpers/words';
 import { describeDivergence } from './readBack/divergence';
 import type { FinalPhaseResult, MemberFinalState } from './readBack/finalPhase';
 import { differingKeys } from './readBack/memberDifference';

@@ -3,8 +3,8 @@ import { join, relative } from 'node:path';
 
 import { judge as judgeHistory, withoutMembers } from '../../models';
 import { countDuringFaults, faultWindows, skipped, type CheckResult } from '../../reports';
-import { addTo, sum } from '../../src/basics/lists';
-import { shellWord } from '../../src/basics/shell';
+import { addTo, sum } from '../../src/base/helpers/lists';
+import { shellWord } from '../../src/base/helpers/shell';
 import type { History } from '../../src/history';
 import { checkMembersAgree, checkReplay, divergedMembers } from './agreement';
 import { checkExercised } from './exercised';

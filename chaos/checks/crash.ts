@@ -9,7 +9,7 @@ import {
   type FindingDetails,
 } from '../../models';
 import { reasonPatternsOf } from '../../reports/diagnosis/upstream';
-import { withoutSecrets } from '../../src/runtime/secrets';
+import { withoutSecrets } from '../../src/base/runtime/secrets';
 import type { RunningCluster, UnexpectedExit } from '../targets/target';
 import { lastLine, panicOf, SURVIVAL } from '../targets/exitReason';
 

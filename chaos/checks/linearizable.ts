@@ -23,7 +23,7 @@ import {
   type Counterexample,
 } from '../../reports';
 import { writeCheckPage } from '../../reports/checkPage';
-import { heapUse } from '../../src/runtime/heapUse';
+import { heapUse } from '../../src/base/runtime/heapUse';
 import { counterexampleOf, findingForViolation } from './ruleCheckResult';
 
 export interface ModelContext {

@@ -1,6 +1,6 @@
 import { etcdWindow, type MemorySample } from '../../models/memory';
 import { checkMemberMemory, type MemberMemoryGrowth } from './memory';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 
 const ENTRY_BYTES = 128 * 1024;
 

@@ -25,7 +25,7 @@ import {
   type CheckResult,
   type Counterexample,
 } from '../../reports';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 
 export const MEMORY_UNMEASURABLE_REASON =
   'memory can be measured only for members started in containers, or as processes on Linux';

@@ -1,6 +1,6 @@
 /** Checks that members stay alive, respond, and recover from faults. */
 import { defineCheck, findingKinds, findingOf } from '../../models';
-import { groupBy, sum } from '../../src/basics/lists';
+import { groupBy, sum } from '../../src/base/helpers/lists';
 import type { History } from '../../src/history';
 import {
   failed,

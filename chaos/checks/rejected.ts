@@ -3,7 +3,7 @@
  * checks pass, so this result comes first and quotes the store's error. It is not a failure: a
  * store may support only part of the API.
  */
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import { skipped, type CheckResult } from '../../reports';
 

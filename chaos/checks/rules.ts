@@ -2,7 +2,7 @@
 import type { RuleResult } from '../../models';
 import type { History } from '../../src/history';
 import { skipped, type CheckResult, type Evidence } from '../../reports';
-import { sum } from '../../src/basics/lists';
+import { sum } from '../../src/base/helpers/lists';
 import { unimplementedError } from './exercised';
 import { ruleCheckResult } from './ruleCheckResult';
 

@@ -1,6 +1,6 @@
 /** The loads for comparing two stores: a fixed amount of work, not a fixed duration. */
 import type { WatchResponse } from '../../src/api';
-import { KIB, MIB } from '../../src/basics/sizes';
+import { KIB, MIB } from '../../src/base/helpers/sizes';
 import type { EtcdClient, WatchInit } from '../../src/client';
 import type { Stage } from '../stage';
 import { storeClient } from '../targets/storeClient';

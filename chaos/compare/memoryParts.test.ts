@@ -1,6 +1,6 @@
 import { scrapeOf, type Scrape } from '../../src/advice';
 import { describeParts, memoryPartsOf, type PartSizes } from './memoryParts';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 
 /** Builds the metrics of a member with `liveMiB` of live heap, all of it from written values. */
 function scrape(atMs: number, liveMiB: number): Scrape {

@@ -9,7 +9,7 @@ import {
   failedPages,
   stateNamed,
   type DiskModel,
-} from '../../src/disk/crashState';
+} from '../../src/base/disk/crashState';
 import {
   fileCallKinds,
   isRepeatable,

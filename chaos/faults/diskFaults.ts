@@ -6,7 +6,7 @@ import {
   everything,
   type DiskModel,
   type Unsynced,
-} from '../../src/disk/crashState';
+} from '../../src/base/disk/crashState';
 import { each, faultsIn, forEachMember, type Aim, type Fault } from './fault';
 import { assertCanLosePower, crashMember } from './fileCallTrap';
 import { freeDiskSpace, inOrder, liftLimits, startStopped, thawDisks } from './healing';

@@ -9,7 +9,7 @@ import {
   type DiskModel,
   type Loss,
   type Unsynced,
-} from '../../src/disk/crashState';
+} from '../../src/base/disk/crashState';
 import type { FileCall, FileCallHandler } from '../targets/intercepted';
 import { allNames, TargetError, type Capability, type RunningCluster } from '../targets/target';
 import { pause } from '../waits/wait';

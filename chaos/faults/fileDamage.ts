@@ -2,7 +2,7 @@
 import { open, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import type { Random } from '../stage/random';
 
 export const damageKinds = ['flip', 'truncate', 'delete', 'rollback'] as const;

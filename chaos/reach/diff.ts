@@ -1,5 +1,5 @@
 /** Reads which lines of Go code a unified diff has changed, and finds them in a profile. */
-import { addTo, groupBy } from '../../src/basics/lists';
+import { addTo, groupBy } from '../../src/base/helpers/lists';
 import { patchesIn, type Patch } from './patches';
 
 /** The numbers of the changed lines in the new version, by the path of their file. */

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 
 import type { RunReport } from '../../reports';
 import type { Reach } from '../../reports/changes';
-import { sum } from '../../src/basics/lists';
+import { sum } from '../../src/base/helpers/lists';
 import type { TargetChoice } from '../targets/makeTarget';
 import { changedBlocks, type Diff } from './diff';
 import { tallyLines } from './sampling';

@@ -3,8 +3,8 @@ import { crc32 } from 'node:zlib';
 
 import { withSteps } from '../../reports';
 import type { Trial } from '../../reports/changes';
-import { addTo, groupBy } from '../../src/basics/lists';
-import { counted } from '../../src/basics/words';
+import { addTo, groupBy } from '../../src/base/helpers/lists';
+import { counted } from '../../src/base/helpers/words';
 import type { Compared } from '../run/compare';
 import { trialOf } from '../run/sides';
 import { readersOf } from './calls/fixture';

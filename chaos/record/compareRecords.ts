@@ -5,7 +5,7 @@
  */
 import { isFailedRow } from '../../reports/apiRows';
 import type { RecordSummary } from '../../reports/changes';
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { compareBuilds, hasRecurred, type Compared, type Role, type Tallies } from '../run/compare';
 import { Turns } from '../schedule/limiter';
 import type { Machine } from '../waits/machine';

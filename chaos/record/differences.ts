@@ -1,5 +1,5 @@
 /** Finds where two recordings of a part differ, and says which differences fail a run. */
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import {
   keyOf,
   siteOf,

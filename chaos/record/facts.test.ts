@@ -1,6 +1,6 @@
 import { allRpcs, encodeJson } from '../../src/api/schema';
 import { failure } from '../../src/client/outcome';
-import { noteSecret } from '../../src/runtime/secrets';
+import { noteSecret } from '../../src/base/runtime/secrets';
 import { metricsIn } from './calls/endpoints';
 import { formsOf } from './calls/forms';
 import { seenIn } from './observe';

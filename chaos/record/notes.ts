@@ -1,7 +1,7 @@
 /** Words a change as one line of release notes. The line never shows a request that crashes. */
 import type { ApiResult } from '../../reports';
-import { groupBy } from '../../src/basics/lists';
-import { capitalized, counted, listed, plural, shortened } from '../../src/basics/words';
+import { groupBy } from '../../src/base/helpers/lists';
+import { capitalized, counted, listed, plural, shortened } from '../../src/base/helpers/words';
 import type { ActivityName } from '../plans/format/ledgerSteps';
 import { activities } from '../plans/ledger/activities';
 import { callers } from './calls/settings';

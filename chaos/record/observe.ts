@@ -4,10 +4,10 @@
  */
 import { crc32 } from 'node:zlib';
 
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import { denials, isUnsupported, plainMessage, reasonIn, type Failure } from '../../src/client';
 import type { WireCall } from '../../src/client/wireTap';
-import { withoutSecrets } from '../../src/runtime/secrets';
+import { withoutSecrets } from '../../src/base/runtime/secrets';
 import type { CallOutcome, Seen } from './facts';
 
 type Message = Readonly<Record<string, unknown>>;

@@ -3,7 +3,7 @@
  *
  * Invariant: the file has the signature of a crash, but nothing about the request that causes it.
  */
-import { addTo, groupBy } from '../../src/basics/lists';
+import { addTo, groupBy } from '../../src/base/helpers/lists';
 import {
   keyOf,
   VARIES,

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { getOrInsert } from '../../models/lookups';
-import { isInternalError } from '../../src/basics/internalError';
+import { isInternalError } from '../../src/base/helpers/internalError';
 import type { OpenedBuild, BuildOptions } from '../baseline/openBuild';
 import { stopReasonOf, Unsupported, type MakeCluster } from '../stage';
 import type { TargetChoice } from '../targets/makeTarget';

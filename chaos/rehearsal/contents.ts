@@ -7,7 +7,7 @@
 import { createHash, type Hash } from 'node:crypto';
 
 import { KVService } from '../../src/api';
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../src/client';
 import type { RequestOutcome } from '../../src/client/outcome';
 import { TargetError } from '../targets/target';

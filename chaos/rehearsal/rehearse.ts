@@ -2,7 +2,7 @@
 import { closeSync, mkdirSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import { clientOf } from '../targets/storeClient';
 import { TargetError, type RunningCluster } from '../targets/target';
 import { etcdProcess } from '../targets/etcdProcess';

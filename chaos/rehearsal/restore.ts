@@ -2,7 +2,7 @@
 import { basename, dirname, join } from 'node:path';
 
 import { isBefore } from '../../src/advice';
-import { runProgram } from '../../src/runtime/runProgram';
+import { runProgram } from '../../src/base/runtime/runProgram';
 import { TargetError } from '../targets/target';
 import { findOnPath } from '../targets/etcdProcess';
 import { numbersOf, query, type VersionedBinary } from '../targets/binaryVersions';

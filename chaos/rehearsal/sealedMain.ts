@@ -4,7 +4,7 @@
  */
 import { rmSync } from 'node:fs';
 
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import { TargetError } from '../targets/target';
 import { versionsOfUnits } from '../targets/runningVersions';
 import { CopiedMembers } from './copiedMembers';

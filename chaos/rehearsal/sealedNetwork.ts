@@ -8,8 +8,8 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 
-import { bareHost } from '../../src/basics/hosts';
-import { runProgramSync } from '../../src/runtime/runProgram';
+import { bareHost } from '../../src/base/helpers/hosts';
+import { runProgramSync } from '../../src/base/runtime/runProgram';
 import { TargetError } from '../targets/target';
 
 /** PATH inside the isolated namespace. It adds sbin, where `ip` is, for non-root users. */

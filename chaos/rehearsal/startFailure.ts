@@ -1,6 +1,6 @@
 /** Detects and describes members that fail to restart during an upgrade rehearsal. */
 import { statSync } from 'node:fs';
-import { noteInheritedCredentials, withoutSecrets } from '../../src/runtime/secrets';
+import { noteInheritedCredentials, withoutSecrets } from '../../src/base/runtime/secrets';
 import { unmaskedTail } from '../targets/logFiles';
 
 import { untilAllFollowOneLeader } from '../faults/fault';

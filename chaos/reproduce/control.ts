@@ -2,8 +2,8 @@
 import { dirname, join, resolve } from 'node:path';
 
 import type { Script } from '../../reports/runReport';
-import { shellWord } from '../../src/basics/shell';
-import { packageDirectory } from '../../src/runtime/packageDirectory';
+import { shellWord } from '../../src/base/helpers/shell';
+import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { readClusterFile } from '../targets/clusterFile/clusterFile';
 import { quotedAfter } from '../targets/clusterFile/shellQuoting';
 import { scriptTextOf } from '../targets/clusterFile/template';

@@ -1,7 +1,7 @@
 /** Writes the commands of members and companions for a script, without the user's values. */
 import { basename } from 'node:path';
 
-import { withoutSecrets } from '../../src/runtime/secrets';
+import { withoutSecrets } from '../../src/base/runtime/secrets';
 import { quotedAfter } from '../targets/clusterFile/shellQuoting';
 import { isStoreVariable, withoutNamedVariables } from '../targets/programEnvironment';
 import type { FileTemplate, Program, RecordedCompanion, Template } from './transcript';

@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { isUnsupported, type Failure } from '../../src/client';
 import type { Correct } from './correct';
 import { gatewayValue } from '../../src/client/gateway';

@@ -2,8 +2,8 @@
  * Records all that is done to a cluster of processes: each call with its messages, and each start
  * and signal. The record is bounded, and ends at the first thing that a shell script cannot repeat.
  */
-import { sum } from '../../src/basics/lists';
-import { MIB } from '../../src/basics/sizes';
+import { sum } from '../../src/base/helpers/lists';
+import { MIB } from '../../src/base/helpers/sizes';
 import type { Failure } from '../../src/client';
 import { rpcOf, type WireTap } from '../../src/client/wireTap';
 

@@ -2,9 +2,9 @@
  * Quotes text for a script, with variables for the ports, ids and paths that differ next time, and
  * for the secrets that the script must read from its environment.
  */
-import type { Secret } from '../../src/basics/credentials';
-import { shellWord } from '../../src/basics/shell';
-import { withoutSecrets } from '../../src/runtime/secrets';
+import type { Secret } from '../../src/base/helpers/credentials';
+import { shellWord } from '../../src/base/helpers/shell';
+import { withoutSecrets } from '../../src/base/runtime/secrets';
 
 /** Filler in a long value. Base64 turns a repeated byte into a repeated group of four. */
 const FILLER = String.raw`(?<group>[\w+/.]{4})\k<group>{30,20000}`;

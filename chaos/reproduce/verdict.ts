@@ -5,11 +5,11 @@
 import { describeFields } from '../../models/etcd/etcdDescribe';
 import type { WatchRequest, WatchResponse } from '../../src/api';
 import { allRpcs, type DescMessage } from '../../src/api/schema';
-import { escapeTerminal } from '../../src/basics/escapes';
-import { shellWord } from '../../src/basics/shell';
-import { shortened } from '../../src/basics/words';
+import { escapeTerminal } from '../../src/base/helpers/escapes';
+import { shellWord } from '../../src/base/helpers/shell';
+import { shortened } from '../../src/base/helpers/words';
 import { plainMessage } from '../../src/client';
-import { withoutSecrets } from '../../src/runtime/secrets';
+import { withoutSecrets } from '../../src/base/runtime/secrets';
 import type { Correct } from './correct';
 import { NotExpressible } from './etcdctl';
 import { gatewayValue } from '../../src/client/gateway';

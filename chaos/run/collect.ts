@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import type { PropertyResult, RunReport } from '../../reports';
 import { hasVerdict } from '../../reports/runReport';
-import { firstResult } from '../../src/basics/lists';
+import { firstResult } from '../../src/base/helpers/lists';
 import { emptyReport, reportOf } from './report';
 import { withExplanations } from './explanations';
 import { fullRunNote, stepNotes } from './quickNotes';

@@ -16,7 +16,7 @@ import {
 import { memoryCap, REFERENCE_BYTES_MAX } from '../stage/memory';
 import { TargetError, type Cluster } from '../targets/target';
 import type { LongTest, Scenario } from './scenario';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 
 export interface ScenarioOptions extends RunTestOptions<EarlierDefects> {
   readonly directory: string;

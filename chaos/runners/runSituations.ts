@@ -7,8 +7,8 @@
 import { join } from 'node:path';
 
 import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../reports';
-import { groupBy } from '../../src/basics/lists';
-import { counted, listed } from '../../src/basics/words';
+import { groupBy } from '../../src/base/helpers/lists';
+import { counted, listed } from '../../src/base/helpers/words';
 import type { EarlierDefects } from '../plans/triage/earlier';
 import { beside } from '../waits/quiet';
 import { Random } from '../stage/random';

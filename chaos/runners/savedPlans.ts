@@ -9,7 +9,7 @@ import { findingKinds, findingOf, type Finding } from '../../models';
 import type { Outage } from '../../models/controls';
 import { comparisonLines, offendingAt } from '../../reports';
 import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
-import { shortened } from '../../src/basics/words';
+import { shortened } from '../../src/base/helpers/words';
 import { crashFinding } from '../checks/crash';
 import { planAsRun, type CaseResult } from '../plans/run/caseResult';
 import { clusterOptionsFor, transferMsOf } from '../plans/run/needs';

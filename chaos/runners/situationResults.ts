@@ -7,7 +7,7 @@
 import type { Finding } from '../../models';
 import type { Category } from '../../models/check';
 import { failed, inconclusive, passed, skipped, type CheckResult, withSteps } from '../../reports';
-import { firstResult, groupBy, sum } from '../../src/basics/lists';
+import { firstResult, groupBy, sum } from '../../src/base/helpers/lists';
 import type { ProvenFinding } from '../stage';
 import { checkOf, type Situation } from './situation';
 import type { SituationRun } from './situationRun';

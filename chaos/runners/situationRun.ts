@@ -5,7 +5,7 @@ import { findingKinds, findingOf } from '../../models';
 import { rankOf } from '../../models/check';
 import { checkSingleKeys } from '../../models/rules/singleKeys';
 import { comparisonLines } from '../../reports';
-import { isInternalError } from '../../src/basics/internalError';
+import { isInternalError } from '../../src/base/helpers/internalError';
 import type { Operation } from '../../src/history';
 import { crashFinding, crashOf } from '../checks/crash';
 import type { EarlierDefects } from '../plans/triage/earlier';

@@ -3,7 +3,7 @@
  * and checks the history. An interruption stops the workload, but not the checks.
  */
 import { asInconclusive, groupDigits, skipped, type CheckResult } from '../../reports';
-import { listed } from '../../src/basics/words';
+import { listed } from '../../src/base/helpers/words';
 import { trustsProgress } from '../../src/kubernetes';
 import { skippedFaults } from '../checks/checkChaosRun';
 import { missingCapabilities, type Fault } from '../faults/fault';

@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { situations } from '../suite';
-import { inlineLess } from '../../src/runtime/inlining';
+import { inlineLess } from '../../src/base/runtime/inlining';
 import { Ground, type GroundOptions } from '../plans/run/ground';
 import type { Counterexample } from '../plans/triage/defects';
 import { mayGoPast, observe } from '../plans/triage/replay';

@@ -12,7 +12,7 @@
 import { setMaxListeners } from 'node:events';
 
 import { inconclusive, skipped, type CheckResult } from '../../reports';
-import { sum } from '../../src/basics/lists';
+import { sum } from '../../src/base/helpers/lists';
 import { OutOfTime } from '../waits/errors';
 import { thisMachine, type Machine } from '../waits/machine';
 import { reserveSecondsOf, shares } from '../run/budget';

@@ -4,8 +4,8 @@
  */
 import { tmpdir } from 'node:os';
 import { failed, inconclusive, needing, passed, withSteps, type CheckResult } from '../../reports';
-import { sum } from '../../src/basics/lists';
-import { counted } from '../../src/basics/words';
+import { sum } from '../../src/base/helpers/lists';
+import { counted } from '../../src/base/helpers/words';
 import type { FaultRecord } from '../../src/history';
 import type { ClusterPlan } from '../plans/format/plan';
 import { sweepChecks, sweepOf, sweepOptions, type SweepName } from '../plans/ledger/sweeps';

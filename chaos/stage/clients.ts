@@ -6,7 +6,7 @@ import { setMaxListeners } from 'node:events';
 import { dirname, join } from 'node:path';
 
 import { requireEvidence, type CheckResult } from '../../reports';
-import { InternalError } from '../../src/basics/internalError';
+import { InternalError } from '../../src/base/helpers/internalError';
 import type { History, HistoryRecorder } from '../../src/history';
 import { checkChaosRun, type RunObservations } from '../checks/checkChaosRun';
 import { crashesIn } from '../checks/crash';

@@ -8,7 +8,7 @@ import {
   type EntryWindow,
 } from '../../models/memory';
 import { failed, passed, skipped, type CheckResult, type Series } from '../../reports';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 import { checkMemberMemory } from '../checks/memory';
 import { samplesIn } from './gauges/memorySampler';
 import type { Session } from './session';

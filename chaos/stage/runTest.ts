@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 
 import { inconclusive, skipped, type CheckResult } from '../../reports';
-import { describeInternalError, isInternalError } from '../../src/basics/internalError';
+import { describeInternalError, isInternalError } from '../../src/base/helpers/internalError';
 import type { ChaosResult } from '../runners/options';
 import { OutOfTime } from '../waits/errors';
 import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../workloads/profile';

@@ -1,5 +1,5 @@
 /** The shape of every cluster test: a name, a guarantee, required capabilities and a script. */
-import type { DiskModel } from '../../src/disk/crashState';
+import type { DiskModel } from '../../src/base/disk/crashState';
 import type { ProfileName } from '../workloads/profile';
 import type { Turn } from '../schedule/job';
 import type { Capability, Cluster } from '../targets/target';

@@ -7,8 +7,8 @@
  */
 import { describeOutcome, describeRequest } from '../../models/etcd/etcdDescribe';
 import type { TraceLine } from '../../reports';
-import { addTo } from '../../src/basics/lists';
-import { counted, shortened } from '../../src/basics/words';
+import { addTo } from '../../src/base/helpers/lists';
+import { counted, shortened } from '../../src/base/helpers/words';
 import type { RequestOutcome } from '../../src/client';
 import {
   covers,

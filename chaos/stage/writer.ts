@@ -1,7 +1,7 @@
 /** Sends bulk writes, and samples each member's memory against the bytes written. */
 import type { MemorySample } from '../../models/memory';
-import { addTo } from '../../src/basics/lists';
-import { MIB } from '../../src/basics/sizes';
+import { addTo } from '../../src/base/helpers/lists';
+import { MIB } from '../../src/base/helpers/sizes';
 import type { RequestOutcome } from '../../src/client';
 import { Undecided } from '../waits/errors';
 import { memberMiB } from './gauges/memorySampler';

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import type { Finding } from '../../models';
 import { packageDirectory } from '../../reports';
 import { candidateIssues } from '../../reports/diagnosis/upstream';
-import { shellWord } from '../../src/basics/shell';
+import { shellWord } from '../../src/base/helpers/shell';
 import type { MakeCluster } from '../stage';
 import { behindGrpcProxy } from '../targets/grpcProxy';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';

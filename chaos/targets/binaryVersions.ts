@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 
 import { getOrInsert } from '../../models/lookups';
 import { isBefore } from '../../src/advice';
-import { runProgramSync, type ProgramResult } from '../../src/runtime/runProgram';
+import { runProgramSync, type ProgramResult } from '../../src/base/runtime/runProgram';
 import { TargetError } from './target';
 import { programEnvironment, type Environment } from './programEnvironment';
 

@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { counted, listed, plural } from '../../src/basics/words';
+import { counted, listed, plural } from '../../src/base/helpers/words';
 import type { Address } from './addresses';
 import { waitForService } from '../waits/service';
 import {
@@ -32,7 +32,7 @@ import {
 } from './memberSetup';
 import type { RunningMembers, StartWait } from './runningMembers';
 import type { ClusterTlsFiles } from './tlsFiles';
-import { noteCredentials } from '../../src/runtime/secrets';
+import { noteCredentials } from '../../src/base/runtime/secrets';
 
 /** Most attempts to start, each with new ports because another process took one of them. */
 export const START_ATTEMPTS_MAX = 5;

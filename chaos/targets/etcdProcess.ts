@@ -6,7 +6,7 @@ import { TargetError } from './target';
 import { assertMixable, versionOf, type VersionedBinary, type VersionPair } from './binaryVersions';
 import type { ProcessClusterOptions } from './clusterOptions';
 import { ProcessCluster } from './processCluster';
-import { canAccess } from './systemFiles';
+import { canAccess } from '../../src/base/runtime/systemFiles';
 
 export interface EtcdProcessOptions extends Omit<
   ProcessClusterOptions,

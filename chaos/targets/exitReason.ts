@@ -3,8 +3,8 @@
  * is not masked, or a variable could change a signature. The texts for people are masked here.
  */
 
-import { shortened } from '../../src/basics/words';
-import { withoutSecrets } from '../../src/runtime/secrets';
+import { shortened } from '../../src/base/helpers/words';
+import { withoutSecrets } from '../../src/base/runtime/secrets';
 import type { UnexpectedExit } from './target';
 import type { Crash } from '../../models';
 

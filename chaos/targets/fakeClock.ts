@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tryListDirectory } from './systemFiles';
+import { tryListDirectory } from '../../src/base/runtime/systemFiles';
 
 const libraryDirs = ['/usr/lib', '/usr/local/lib', '/usr/lib64'];
 

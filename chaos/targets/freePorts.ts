@@ -10,7 +10,7 @@ import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
 
 import { TargetError } from './target';
-import { tryReadFile } from './systemFiles';
+import { tryReadFile } from '../../src/base/runtime/systemFiles';
 
 const PORT_MIN = 12_000;
 const EPHEMERAL_MIN_DEFAULT = 32_768;

@@ -1,5 +1,5 @@
 /** The file system calls and Raft messages that a test can intercept on their way. */
-import type { CrashState } from '../../src/disk/crashState';
+import type { CrashState } from '../../src/base/disk/crashState';
 
 /** The calls that change a file. `sync` stands for fsync and all related calls. */
 export const fileCallKinds = [

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 import { MachineLimit, TargetError, type MemberLimits } from './target';
 import { forgetGroup, rememberGroup, removeGroup } from './processRegistry';
-import { canAccess } from './systemFiles';
+import { canAccess } from '../../src/base/runtime/systemFiles';
 
 const ROOT = '/sys/fs/cgroup';
 const CPU_PERIOD_US = 100_000;

@@ -14,11 +14,11 @@ import {
   writeSync,
 } from 'node:fs';
 
-import { MIB } from '../../src/basics/sizes';
-import { maskFile } from '../../src/runtime/secretFiles';
-import { CUT_LINE, hasSecrets } from '../../src/runtime/secrets';
+import { MIB } from '../../src/base/helpers/sizes';
+import { maskFile } from '../../src/base/runtime/secretFiles';
+import { CUT_LINE, hasSecrets } from '../../src/base/runtime/secrets';
 import { panicOf, REASON_BYTES, type Panic } from './exitReason';
-import { tryReadFile } from './systemFiles';
+import { tryReadFile } from '../../src/base/runtime/systemFiles';
 
 const LOG_MIB_DEFAULT = 32;
 const CHECK_INTERVAL_MS = 50;

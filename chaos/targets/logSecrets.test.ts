@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { candidateIssues } from '../../reports/diagnosis/upstream';
-import { MIB } from '../../src/basics/sizes';
-import { maskFile } from '../../src/runtime/secretFiles';
-import { noteVariables, withoutSecrets } from '../../src/runtime/secrets';
+import { MIB } from '../../src/base/helpers/sizes';
+import { maskFile } from '../../src/base/runtime/secretFiles';
+import { noteVariables, withoutSecrets } from '../../src/base/runtime/secrets';
 import { crashFinding, crashOf, isSameSite, panicFields } from '../checks/crash';
 import { offenceOfCrash } from '../reproduce/script';
 import { superviseLog } from './logFiles';

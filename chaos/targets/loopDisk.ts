@@ -12,13 +12,13 @@ import { existsSync } from 'node:fs';
 import { mkdir, rename, rm, statfs, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { programOutput } from '../../src/runtime/runProgram';
+import { programOutput } from '../../src/base/runtime/runProgram';
 import { MachineLimit, type MemberDisk } from './target';
 import { waitUntil } from '../waits/wait';
 import { tryLaunch } from './launcher';
 import type { MemberProcess } from './memberProcess';
 import { forgetMount, rememberMount } from './processRegistry';
-import { tryReadFile } from './systemFiles';
+import { tryReadFile } from '../../src/base/runtime/systemFiles';
 
 /** Runs a program to its end, and returns its output. @throws with that output if it fails. */
 async function run(command: string, argv: readonly string[]): Promise<string> {

@@ -6,7 +6,7 @@ import {
   noteInheritedCredentials,
   noteSecret,
   noteVariables,
-} from '../../src/runtime/secrets';
+} from '../../src/base/runtime/secrets';
 import type { TlsOptions } from '../../src/client';
 import { withCoverage } from '../reach/sampling';
 import type { Cluster } from './target';

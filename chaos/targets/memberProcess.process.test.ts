@@ -7,7 +7,7 @@ import { waitFor } from '../waits/wait';
 import { isStopped, MemberProcess } from './memberProcess';
 import { isProcessAlive } from './processFamily';
 import * as processTable from './processTable';
-import * as systemFiles from './systemFiles';
+import * as systemFiles from '../../src/base/runtime/systemFiles';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-member-'));
 
@@ -35,8 +35,8 @@ function untilStoreRuns(unit: MemberProcess): Promise<number> {
   return waitFor(storePid, { what: 'the script to start its store', limitMs: 30_000 });
 }
 
-jest.mock('./systemFiles', () => ({
-  ...jest.requireActual<object>('./systemFiles'),
+jest.mock('../../src/base/runtime/systemFiles', () => ({
+  ...jest.requireActual<object>('../../src/base/runtime/systemFiles'),
   __esModule: true,
 }));
 jest.mock('./processTable', () => ({

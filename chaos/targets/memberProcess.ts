@@ -12,7 +12,7 @@ import { closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
 import { resolve as resolvePath, sep, dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 
-import { withoutSecrets } from '../../src/runtime/secrets';
+import { withoutSecrets } from '../../src/base/runtime/secrets';
 import type { Action, Program } from '../reproduce/transcript';
 import { MachineLimit, TargetError } from './target';
 import { waitUntil } from '../waits/wait';
@@ -31,7 +31,7 @@ import {
 import type { FileContents } from './memberSetup';
 import { MemberUnit, quickPoll, STOP_LIMIT_MS } from './memberUnit';
 import { canSeeProcesses, processEntry, type ProcessEntry } from './processTable';
-import { hasProc, tryListDirectory, statOf } from './systemFiles';
+import { hasProc, tryListDirectory, statOf } from '../../src/base/runtime/systemFiles';
 import { programEnvironment } from './programEnvironment';
 
 export interface MemberProcessOptions extends Program {

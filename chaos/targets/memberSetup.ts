@@ -2,7 +2,7 @@
 import { isAbsolute, join, normalize, sep } from 'node:path';
 import { inspect } from 'node:util';
 
-import { noteCredentials } from '../../src/runtime/secrets';
+import { noteCredentials } from '../../src/base/runtime/secrets';
 import type { Address, NamedPorts } from './addresses';
 import { TargetError, TestMistake } from './target';
 

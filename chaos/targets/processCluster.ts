@@ -9,7 +9,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { unsupportedPlatformReason } from '../../src/basics/platforms';
+import { unsupportedPlatformReason } from '../../src/base/helpers/platforms';
 import { servesGateway } from '../reproduce/gateway';
 import { Transcript, type Program } from '../reproduce/transcript';
 import {

@@ -12,11 +12,11 @@ import { mkdirSync, readFileSync, rmSync, rmdirSync, statSync, writeFileSync } f
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
-import { runProgramSync } from '../../src/runtime/runProgram';
+import { runProgramSync } from '../../src/base/runtime/runProgram';
 import { startReaper } from './reaper';
 import { familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
 import { allProcesses, canSeeProcesses, commandLine, hasVariable } from './processTable';
-import { tryListDirectory, tryReadFile } from './systemFiles';
+import { tryListDirectory, tryReadFile } from '../../src/base/runtime/systemFiles';
 
 interface Child {
   readonly pid: number;

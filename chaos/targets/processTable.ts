@@ -1,7 +1,7 @@
 /** The processes of this machine: from /proc on Linux, and from `ps` on other systems. */
 
-import { runProgramSync } from '../../src/runtime/runProgram';
-import { hasProc, tryListDirectory, statOf, tryReadFile } from './systemFiles';
+import { runProgramSync } from '../../src/base/runtime/runProgram';
+import { hasProc, tryListDirectory, statOf, tryReadFile } from '../../src/base/runtime/systemFiles';
 
 export interface ProcessEntry {
   readonly pid: number;

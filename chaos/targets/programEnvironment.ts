@@ -7,7 +7,7 @@
  * All other variables are inherited, because a user's own store may need any of them.
  */
 
-import { shellWord } from '../../src/basics/shell';
+import { shellWord } from '../../src/base/helpers/shell';
 
 export type Environment = Readonly<Record<string, string>>;
 

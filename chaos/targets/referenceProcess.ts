@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { memoryEnvironment } from '../../src/runtime/memoryEnvironment';
-import { packageDirectory } from '../../src/runtime/packageDirectory';
+import { memoryEnvironment } from '../../src/base/runtime/memoryEnvironment';
+import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { TargetError } from './target';
 import type { ProcessClusterOptions } from './clusterOptions';
 import { ProcessCluster } from './processCluster';

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 
-import { tryListDirectory, tryReadFile } from './systemFiles';
+import { tryListDirectory, tryReadFile } from '../../src/base/runtime/systemFiles';
 
 let hasSocketTable: boolean | undefined;
 

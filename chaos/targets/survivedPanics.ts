@@ -4,7 +4,7 @@
  */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 import type { UnexpectedExit } from './target';
 import { isSurvivedPanic, isToolReport, lastLines } from './exitReason';
 

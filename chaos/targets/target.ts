@@ -8,7 +8,7 @@
 
 import type { EtcdClientOptions } from '../../src/client';
 import type { MemberInfo, NamedPorts } from './addresses';
-import type { UnsyncedLog } from '../../src/disk/crashState';
+import type { UnsyncedLog } from '../../src/base/disk/crashState';
 import type { FileCallHandler, MessageHandler } from './intercepted';
 import type { Transcript } from '../reproduce/transcript';
 

@@ -5,7 +5,7 @@
  * revision too, so each revision of the model is mapped to the one that the store gave that write.
  */
 import { NaiveModel, OracleRejection, type OracleEvent } from '../../models/oracle/naiveModel';
-import { shortened } from '../../src/basics/words';
+import { shortened } from '../../src/base/helpers/words';
 import type { OperationRequest, RequestOutcome } from '../../src/client';
 import type { RequestObserver } from '../../src/client/observers';
 import {

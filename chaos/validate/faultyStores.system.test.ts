@@ -2,7 +2,7 @@
  * Tests the table itself. Each row works on the reference store and fails on its planted defect,
  * and each store that the schema generates changes a row, unless it is listed with a reason.
  */
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { profileNames, type ProfileName } from '../workloads/profile';
 import {
   generatedStores,

@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 
 import { AlarmRequest_AlarmAction as Action, AlarmType, MaintenanceService } from '../../src/api';
-import { listed } from '../../src/basics/words';
+import { listed } from '../../src/base/helpers/words';
 import { op } from '../../src/history';
 import { allAlarms, disarm } from '../plans/run/sender';
 import { pollUntil } from '../waits/wait';

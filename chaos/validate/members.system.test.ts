@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { packageDirectory } from '../../src/runtime/packageDirectory';
+import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { stubCluster } from '../stage/testing';
 import { makeTarget } from '../targets/makeTarget';
 import { programEnvironment } from '../targets/programEnvironment';

@@ -2,8 +2,8 @@
 import { defineCheck, findingOf } from '../../models';
 import { failed, inconclusive, passed, withSteps, type CheckResult } from '../../reports';
 import { isFailedRow } from '../../reports/apiRows';
-import { groupBy } from '../../src/basics/lists';
-import { capitalized } from '../../src/basics/words';
+import { groupBy } from '../../src/base/helpers/lists';
+import { capitalized } from '../../src/base/helpers/words';
 import { kinds } from '../plans/format/kinds';
 import { numbered } from '../plans/search/results';
 import type { ProfileName } from '../workloads/profile';

@@ -4,7 +4,7 @@
  * Invariant: a row has the same result alone as in the whole table, because the rows that decide
  * its keys, or that may explain its mismatches, run even if they were not selected.
  */
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import type { Stage } from '../stage';
 import type { Incident } from '../stage/supervisor';
 import type { ProfileName } from '../workloads/profile';

@@ -1,6 +1,6 @@
 /** The watch stream of a probe, with the responses that etcd's Go client would deliver. */
 import { Event_EventType, KeyValue, type WatchResponse } from '../../src/api';
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import {
   fromWire,
   prefixEnd,

@@ -11,8 +11,8 @@ import { availableParallelism, cpus, freemem, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance as loop } from 'node:perf_hooks';
 
-import { sum } from '../../src/basics/lists';
-import { tryReadFile } from '../targets/systemFiles';
+import { sum } from '../../src/base/helpers/lists';
+import { tryReadFile } from '../../src/base/runtime/systemFiles';
 
 /** A step that ends this much later than it should shows that the machine is busy. */
 const LATE_MS = 250;

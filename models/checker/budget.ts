@@ -6,8 +6,8 @@
  * budget, so the limits apply to the whole check.
  */
 
-import { plural } from '../../src/basics/words';
-import { MIB } from '../../src/basics/sizes';
+import { plural } from '../../src/base/helpers/words';
+import { MIB } from '../../src/base/helpers/sizes';
 
 export interface BudgetOptions {
   /** Maximum number of search nodes to visit. Default 20,000,000. */

@@ -6,7 +6,7 @@
  * neither change nor observe anything are dropped here, once for all deciders.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import type { Model } from '../model';
 import { ModelError } from '../modelError';

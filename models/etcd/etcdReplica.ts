@@ -1,6 +1,6 @@
 /** Checks responses against the etcd model's state, either immutable or updated in place. */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import type { Operation, RangeInput } from '../../src/history';
 import { responseDifference } from './etcdResponses';
 import type { EtcdInitialContents } from './etcdInitialContents';

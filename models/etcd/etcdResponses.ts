@@ -1,6 +1,6 @@
 /** Compares etcd responses with the expected ones and describes the difference. */
 
-import { counted, shortened } from '../../src/basics/words';
+import { counted, shortened } from '../../src/base/helpers/words';
 import {
   formatValue,
   type EtcdKeyValue,

@@ -3,7 +3,7 @@
  * of an insert or a lookup does not grow linearly with the number of keys.
  */
 
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 
 const BLOCK_MAX = 512;
 

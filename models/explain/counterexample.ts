@@ -7,7 +7,7 @@
  * checker's own explanation is returned and `isMinimal` is false.
  */
 
-import { listed, plural } from '../../src/basics/words';
+import { listed, plural } from '../../src/base/helpers/words';
 import type { History, Operation } from '../../src/history';
 import { Budget, type BudgetOptions } from '../checker/budget';
 import { nameOperation } from '../checker/explain';

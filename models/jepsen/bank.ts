@@ -3,7 +3,7 @@
  * account counts as 0. Without the `total` option, the most common total is the expected one.
  */
 
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { formatValue, type Operation } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';

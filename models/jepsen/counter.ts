@@ -9,7 +9,7 @@
 import type { History, Operation } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import type { Model } from '../model';
 import { ModelError } from '../modelError';
 import { amountOf, isLess, isSameAmount, sumOf, type Amount } from './amounts';

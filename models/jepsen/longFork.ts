@@ -4,7 +4,7 @@
  * pass.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';

@@ -6,7 +6,7 @@
  * that no client tried to add is a violation.
  */
 
-import { listed } from '../../src/basics/words';
+import { listed } from '../../src/base/helpers/words';
 import { formatValue, isNullish, type Operation } from '../../src/history';
 import { NEVER, type Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';

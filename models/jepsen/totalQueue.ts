@@ -6,7 +6,7 @@
  * elements that may still be queued as lost; here they make the result inconclusive.
  */
 
-import { listed } from '../../src/basics/words';
+import { listed } from '../../src/base/helpers/words';
 import { formatValue, type Operation } from '../../src/history';
 import { NEVER, type Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';

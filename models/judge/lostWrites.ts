@@ -6,8 +6,8 @@
  * read of its key shows it, or anything that can have replaced it.
  */
 
-import { groupBy } from '../../src/basics/lists';
-import { listed } from '../../src/basics/words';
+import { groupBy } from '../../src/base/helpers/lists';
+import { listed } from '../../src/base/helpers/words';
 import type { History, Operation } from '../../src/history';
 import { findingKinds } from '../findingKinds';
 import { registerValue, type RegisterValue } from '../registers/registerValue';

@@ -4,7 +4,7 @@
  * who sees `ok` must know what was not checked.
  */
 
-import { shortened } from '../../src/basics/words';
+import { shortened } from '../../src/base/helpers/words';
 import { sameValue, formatValue, type Operation } from '../../src/history';
 import type { Model } from '../model';
 

@@ -4,8 +4,8 @@
  * between transactions. A history passes exactly if these and real time form no cycle.
  */
 
-import { countWhile } from '../../src/basics/countWhile';
-import { shortened } from '../../src/basics/words';
+import { countWhile } from '../../src/base/helpers/countWhile';
+import { shortened } from '../../src/base/helpers/words';
 import { formatValue, type Operation } from '../../src/history';
 import type { FindingKind } from '../check';
 import { conflictDecision } from '../checker/conflict';

@@ -3,7 +3,7 @@
  * the anomalies that show within one key. Transactions are identified by their index.
  */
 
-import { shortened } from '../../src/basics/words';
+import { shortened } from '../../src/base/helpers/words';
 import { formatValue, sameValue, valueKey, type Operation } from '../../src/history';
 import { getOrInsert } from '../lookups';
 import { ModelError } from '../modelError';

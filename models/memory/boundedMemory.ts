@@ -10,7 +10,7 @@
  * Too few samples are always inconclusive, and every verdict quotes its figures.
  */
 import { estimateSlope, median, quantile, type SlopeEstimate } from './robustSlope';
-import { GIB, MIB } from '../../src/basics/sizes';
+import { GIB, MIB } from '../../src/base/helpers/sizes';
 
 export interface MemorySample {
   /** Payload bytes acknowledged so far. */

@@ -5,7 +5,7 @@
  * compaction, would skew least squares. The interval comes from a block bootstrap of the residuals:
  * GC cycles correlate neighboring samples, so resampling single ones would be overconfident.
  */
-import { mulberry } from '../../src/basics/mulberry';
+import { mulberry } from '../../src/base/helpers/mulberry';
 
 export interface Point {
   readonly x: number;

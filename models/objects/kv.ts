@@ -4,7 +4,7 @@
  * A missing key holds null; appending to it creates it. A get of a missing key may return "" or
  * null, since both occur in real logs, but a get of an existing empty string must return "".
  */
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import { formatValue, type Operation } from '../../src/history';
 import type { Decider, Partition } from '../checker/decider';
 import { failureOf, withOriginals } from '../deciders';

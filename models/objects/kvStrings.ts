@@ -5,7 +5,7 @@
  * Strings are parsed in sorted order, so the prefix shared with the previous one is reused.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import type { Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
 import type { Operation } from '../../src/history';

@@ -5,7 +5,7 @@
  * release. If any client may release, consecutive acquires need some release between them.
  */
 
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { NEVER, type Decider, type Partition } from '../checker/decider';
 import { deciderOf, failureOf, type Describe } from '../deciders';
 

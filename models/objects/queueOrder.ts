@@ -11,7 +11,7 @@
  * ones. It therefore suffices to check that enough indeterminate dequeues were called by then.
  */
 
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import { formatValue, isNullish } from '../../src/history';
 import { NEVER, type Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';

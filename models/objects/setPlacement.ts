@@ -6,10 +6,10 @@
  * of the old state go before it. If no order is found, there is no verdict.
  */
 
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import { NEVER, type Decider, type Partition } from '../checker/decider';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import { getOrInsert } from '../lookups';
 import { registerValue, type RegisterValue } from '../registers/registerValue';
 import { elementSetOf } from './elements';

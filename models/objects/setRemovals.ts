@@ -8,7 +8,7 @@
 import { formatValue } from '../../src/history';
 import { NEVER, type Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import { deciderOf, type NameOf } from '../deciders';
 import { getOrInsert } from '../lookups';
 import { registerValue, type RegisterValue } from '../registers/registerValue';

@@ -7,7 +7,7 @@
  * took effect before its return, or never.
  */
 
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import { formatValue, isNullish, isPair, type Operation } from '../../src/history';
 import { ModelError } from '../modelError';
 import type { Effect, Model } from '../model';

@@ -5,7 +5,7 @@
  * documentation allows several responses, it follows the one that a store has given. Strings are
  * ordered by code unit, which is byte order for ASCII and escaped bytes.
  */
-import type { Handles } from '../../src/basics/handles';
+import type { Handles } from '../../src/base/helpers/handles';
 import {
   covers,
   kvsOf,

@@ -11,7 +11,7 @@ import type { Budget } from '../checker/budget';
 import type { Decider, Partition } from '../checker/decider';
 import { deciderOf, type Describe } from '../deciders';
 import { casOf, registerValue, type RegisterValue } from './registerValue';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 
 /** The writers of one value, in call order. */
 interface Writers {

@@ -20,7 +20,7 @@ import type { Decider, Partition } from '../checker/decider';
 import { conflictDecision, type Conflict } from '../checker/conflict';
 import { namesIn, type NameOf } from '../deciders';
 import { casOf, registerValue, type RegisterValue } from './registerValue';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 
 /** The operations on one value: its writer and its readers. */
 interface Cluster {

@@ -9,7 +9,7 @@
  * If it fails, a relaxed matching checks whether every choice leaves some revision unassigned.
  */
 
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import { sameValue } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import { getOrInsert } from '../lookups';

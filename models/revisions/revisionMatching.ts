@@ -6,7 +6,7 @@
  * so a matching is found whenever one exists.
  */
 
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import { NONE } from './revisionedStore';
 
 /** Indeterminate writes that are interchangeable, sorted by the first revision gap each fits. */

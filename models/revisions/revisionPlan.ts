@@ -3,7 +3,7 @@
  * created twice and that revisions respect real time.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import { sameValue, type WatchedChange } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import { namesIn } from '../deciders';

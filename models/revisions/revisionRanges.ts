@@ -1,11 +1,11 @@
 /** For a revision that no response reports (a gap), finds the keys and writes that may fill it. */
 
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { sameValue } from '../../src/history';
 import type { Candidates } from './revisionMatching';
 import type { FailedCas, GapRange } from './revisionTimelines';
 import { plainWriteOfKey, plainWriteOfValue, type IndeterminateWrites } from './revisionUnknowns';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 
 /** Whether a later failed cas expected this value, so that it cannot be written at `gap`. */
 export function isRuledOutByCas(

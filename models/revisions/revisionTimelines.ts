@@ -7,7 +7,7 @@
  * use, or a response that contradicts a known change, is a violation.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import { sameValue, formatValue } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { RevisionPlan } from './revisionPlan';

@@ -3,14 +3,14 @@
  * operation can have created a revision only if it was called before any response showed it.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import { valueText } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import { getOrInsert } from '../lookups';
 import { Candidates } from './revisionMatching';
 import type { RevisionPlan } from './revisionPlan';
 import type { KeyChange, RevisionedStore } from './revisionedStore';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 
 export class IndeterminateWrites {
   /** Per operation: the index of the first writerless revision that it could have created. */

@@ -3,8 +3,8 @@
  * a revision tries each group once, however many such writes a long history accumulates.
  */
 
-import { countWhile } from '../../src/basics/countWhile';
-import { addTo } from '../../src/basics/lists';
+import { countWhile } from '../../src/base/helpers/countWhile';
+import { addTo } from '../../src/base/helpers/lists';
 import type { Partition } from '../checker/decider';
 import type { RevisionPlan } from './revisionPlan';
 import type { GapReplica, KeyChange, RevisionedStore } from './revisionedStore';

@@ -10,11 +10,11 @@
  * order imposed as real time.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import { sameValue, formatValue, type Operation, type WatchedChange } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import { NEVER, type Decider, type Decision, type Partition } from '../checker/decider';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import { failureOf } from '../deciders';
 import { GapAssignment } from './revisionAssignment';
 import { GapBacktracking } from './revisionBacktracking';

@@ -4,8 +4,8 @@
  * The caller decides which changes count as known, because the rules for etcd, for Kubernetes'
  * requests and for an API server do not trust the same sources.
  */
-import { countWhile } from '../../src/basics/countWhile';
-import { groupBy } from '../../src/basics/lists';
+import { countWhile } from '../../src/base/helpers/countWhile';
+import { groupBy } from '../../src/base/helpers/lists';
 
 export interface IndexedChange {
   readonly key: string;

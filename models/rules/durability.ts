@@ -8,7 +8,7 @@
  * This overlaps with the linearizability check on purpose: it runs in linear time, so it still
  * gives a verdict when that check runs out of budget, and its counterexample is one line long.
  */
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import {
   executedBy,
   leavesOf,

@@ -13,7 +13,7 @@
  * A lock that can expire does not guarantee fencing by itself, so each is a separate rule.
  */
 
-import { groupBy, firstResult } from '../../src/basics/lists';
+import { groupBy, firstResult } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import { CLOCK_DRIFT } from '../etcd/lease';
 import {

@@ -14,7 +14,7 @@
  * late to expire (the leader may have paused).
  */
 
-import { firstResult, sum } from '../../src/basics/lists';
+import { firstResult, sum } from '../../src/base/helpers/lists';
 import {
   executedBy,
   type EtcdKeyValue,

@@ -1,6 +1,6 @@
 /** Checks that no put is acknowledged with a lease that was revoked or never granted. */
 
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import type { Operation, PutInput, TxnInput, TxnOutput } from '../../src/history';
 import { branchOf } from '../etcd/etcdResponses';
 import { hasLease } from '../etcd/etcdStore';

@@ -14,7 +14,7 @@ import {
   type WatchLog,
 } from '../../src/history';
 import { ExistingKeys } from '../etcd/sortedKeys';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import type { FindingKind } from '../check';
 import { findingKinds } from '../findingKinds';
 

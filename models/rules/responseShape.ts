@@ -6,7 +6,7 @@
  * false says nothing about the request, so the other checks treat the operation as indeterminate.
  * Wrong values, counts, orders and revisions are well-formed; other checks find those.
  */
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import {
   isFields,
   type Fields,

@@ -1,6 +1,6 @@
 /** Types and helpers for rules about etcd histories. A rule with nothing to check is `unknown`. */
 
-import { firstResult } from '../../src/basics/lists';
+import { firstResult } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import type {
   RequiredEvidence,

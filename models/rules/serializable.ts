@@ -5,7 +5,7 @@
  * from a future revision.
  */
 
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import {
   covers,
   requestedRevisionOf,

@@ -8,7 +8,7 @@
 
 import type { WatchEvent, WatchLog, WatchResponse } from '../../src/history';
 import type { CheckDefinition } from '../check';
-import { countWhile } from '../../src/basics/countWhile';
+import { countWhile } from '../../src/base/helpers/countWhile';
 import { findingKinds } from '../findingKinds';
 import { writerOf } from './durability';
 import type { Replay } from './replay';

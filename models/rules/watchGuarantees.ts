@@ -10,7 +10,7 @@
  * watch, and a load balancer hides which member was used.
  */
 
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import {
   jsonOf,
   type CompactInput,

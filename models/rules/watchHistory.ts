@@ -1,6 +1,6 @@
 /** The watch rules that compare delivered events with the full history of the store. */
 
-import { firstResult } from '../../src/basics/lists';
+import { firstResult } from '../../src/base/helpers/lists';
 import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../src/history';
 import type { FindingKind } from '../check';
 import { traitsOfWatchLog } from './missingPrevious';

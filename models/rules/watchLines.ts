@@ -1,6 +1,6 @@
 /** Formats a watch's request and its last responses for counterexamples. */
 
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../src/history';
 import type { Violation, WatchStep } from './rule';
 

@@ -3,7 +3,7 @@
  * value, and in which order within each process. Real time only guides the searches.
  */
 
-import { addTo, groupBy } from '../../src/basics/lists';
+import { addTo, groupBy } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import type { Partition } from '../checker/decider';

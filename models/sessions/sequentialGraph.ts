@@ -6,7 +6,7 @@
  * a cycle. Reads with several possible writes are left out, so only a failure is conclusive then.
  */
 
-import { addTo } from '../../src/basics/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import { DependencyGraph } from '../listAppend/graph';
 import {
   INITIAL,

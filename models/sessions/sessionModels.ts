@@ -3,8 +3,8 @@
  * process is a session. A failed operation is ignored, also a failed compare-and-set.
  */
 
-import { groupBy } from '../../src/basics/lists';
-import { listed } from '../../src/basics/words';
+import { groupBy } from '../../src/base/helpers/lists';
+import { listed } from '../../src/base/helpers/words';
 import type { Operation } from '../../src/history';
 import { defineCheck, type Check } from '../check';
 import type { Decision, Explanation, Partition } from '../checker/decider';

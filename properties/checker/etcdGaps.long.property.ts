@@ -3,7 +3,7 @@
 import { checkLinearizable, etcd } from '../../models';
 import { linearizationError } from '../../models/checker/linearization';
 import { partitionHistory } from '../../models/checker/partitions';
-import { mulberry } from '../../src/basics/mulberry';
+import { mulberry } from '../../src/base/helpers/mulberry';
 import type { Operation, RangeOutput } from '../../src/history';
 import { longHistory, longWorkloads, type LongWorkload } from './longHistories';
 import { etcdSubject } from './sequentialObjects';

@@ -6,7 +6,7 @@
  * or the whole response of an older revision (`staleRevision`).
  */
 
-import { mulberry } from '../../src/basics/mulberry';
+import { mulberry } from '../../src/base/helpers/mulberry';
 import type { History, Operation, WatchedChange } from '../../src/history';
 
 export interface HardHistoryOptions {

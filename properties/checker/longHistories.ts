@@ -1,6 +1,6 @@
 /** Generates histories of any length for each model, in which some operations get no response. */
 
-import { mulberry } from '../../src/basics/mulberry';
+import { mulberry } from '../../src/base/helpers/mulberry';
 import type { Operation } from '../../src/history';
 import { execute, type PlannedCall, type SequentialObject } from './randomHistories';
 import * as objects from './sequentialObjects';

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 
 import { estimateSlope, judgeMemory, theilSen, type MemorySample } from '../../models/memory';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 
 interface Shape {
   readonly baseMiB: number;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { judgeEntrySize, judgeMemory, type MemorySample } from '../../models/memory';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 
 /**
  * Reads a CSV file of measured curves. They come from etcd 3.4.23 (a: one key overwritten, b: one

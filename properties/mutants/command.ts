@@ -3,11 +3,11 @@
  * this file by its path, because an installed package does not contain it.
  */
 import { resolve } from 'node:path';
-import type { MutantsFlags } from '../../src/runtime/command/mutantsFlags';
-import { exitCodes } from '../../src/runtime/command/exitCodes';
-import { onInterrupt } from '../../src/runtime/command/interrupt';
-import { ProgressLine } from '../../src/runtime/command/progress';
-import { UsageError } from '../../src/runtime/command/usageError';
+import type { MutantsFlags } from '../../src/base/runtime/command/mutantsFlags';
+import { exitCodes } from '../../src/base/runtime/command/exitCodes';
+import { onInterrupt } from '../../src/base/runtime/command/interrupt';
+import { ProgressLine } from '../../src/base/runtime/command/progress';
+import { UsageError } from '../../src/base/runtime/command/usageError';
 import { readMutants } from './catalogue';
 import type { Mutant } from './mutant';
 import {

@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, join, relative, sep } from 'node:path';
 import type * as esbuild from 'esbuild';
-import { packageDirectory } from '../../src/runtime/packageDirectory';
+import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { applyPatch, type Patch } from './mutant';
 
 export const ROOT = packageDirectory();

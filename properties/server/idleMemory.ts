@@ -4,7 +4,7 @@ import { IdleTrim } from '../../src/reference/server/maintenance/idleTrim';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
 import { assertSame } from '../../models/oracle/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 
 const claim = {
   check: 'idleMemory',

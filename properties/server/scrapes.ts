@@ -1,7 +1,7 @@
 /** Repeated metric scrapes must show the current peers only, as members are added and removed. */
 import fc from 'fast-check';
 import { MemberTelemetry } from '../../src/reference/server/assembly/memberTelemetry';
-import { Distribution } from '../../src/runtime/distribution';
+import { Distribution } from '../../src/base/runtime/distribution';
 import {
   MemberMetrics,
   type MetricsSource,

@@ -48,8 +48,8 @@ it('precompiled code is used only for the text that it was compiled from', () =>
     import { readFileSync } from 'node:fs';
     import { resolve } from 'node:path';
     import { precompiled } from './precompile.mjs';
-    const path = resolve('../../src/basics/sizes.ts');
-    const map = '../../node_modules/.cache/precompiled/src/basics/sizes.js.map';
+    const path = resolve('../../src/base/helpers/sizes.ts');
+    const map = '../../node_modules/.cache/precompiled/src/base/helpers/sizes.js.map';
     const [text] = JSON.parse(readFileSync(map, 'utf8')).sourcesContent;
     console.log(JSON.stringify([text, text + ' '].map((one) => precompiled(one, path)?.code)));`;
   const options = { cwd: __dirname, input: program, encoding: 'utf8' } as const;

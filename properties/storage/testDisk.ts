@@ -1,6 +1,6 @@
 /** A seeded simulated disk with its own scheduler. Time advances only when the test steps it. */
 import fc from 'fast-check';
-import { mulberry } from '../../src/basics/mulberry';
+import { mulberry } from '../../src/base/helpers/mulberry';
 import { SimDisk } from '../../src/reference/storage/simulated/simDisk';
 
 /** Seeds for a `TestDisk`. A smaller seed is not a simpler disk, so they are not shrunk. */

@@ -7,7 +7,7 @@
  */
 import type { Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { reasonFor, expiryDateFrom, knownLine, storedSignature } from '../knownLines';
 import { placeOf, checkIdOf, targetNameOf } from '../checkNames';
 import type { PropertyResult } from '../runReport';
@@ -19,7 +19,7 @@ import { joinedCauses } from './joinedCauses';
 import type { RootCause } from './rootCause';
 import { issueWithId, type Upstream } from './upstream';
 import { publicTitle, vulnerabilityOf } from './vulnerability';
-import { shortened } from '../../src/basics/words';
+import { shortened } from '../../src/base/helpers/words';
 
 export type { RootCause };
 

@@ -1,6 +1,6 @@
 /** Formats findings. The terminal, Markdown, chat and HTML outputs all use these texts. */
 import { placeOf } from '../checkNames';
-import { capitalized, counted } from '../../src/basics/words';
+import { capitalized, counted } from '../../src/base/helpers/words';
 import {
   notRunSentences,
   overallVerdict,

@@ -3,7 +3,7 @@
  * of writes at every kill. Many tests then fail in their own ways, without showing a second defect.
  * Each joined finding keeps its entry for known.yaml, since the link is only probable.
  */
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { placeOf } from '../checkNames';
 import type { RootCause } from './rootCause';
 

@@ -1,5 +1,5 @@
 /** The commands that a user is most likely to want after a run. */
-import { shellWord } from '../../src/basics/shell';
+import { shellWord } from '../../src/base/helpers/shell';
 import { commandLineOf, pastable, withOptions } from '../invocation';
 import { overallVerdict, type RunReport } from '../runReport';
 import { printable } from '../terminal';

@@ -1,5 +1,5 @@
 /** Summarizes a run: verdict counts per workload, and why checks were inconclusive or skipped. */
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { splitCheckName, checkNameOf } from '../checkNames';
 import { groupDigits, verdictLabels, type PropertyResult, type Verdict } from '../runReport';
 import { legacySummary } from '../legacy/upgrade';

@@ -4,8 +4,8 @@
  * Invariants: a headline is wrapped and never shortened. A line that is meant for copying is
  * neither wrapped nor shortened. Whatever the screen leaves out is counted.
  */
-import { counted, plural } from '../../src/basics/words';
-import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/basics/wrap';
+import { counted, plural } from '../../src/base/helpers/words';
+import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/base/helpers/wrap';
 import { apiOverview } from '../apiTable';
 import { changeSections } from '../changeText';
 import { pastable } from '../invocation';

@@ -1,5 +1,5 @@
 /** Finds the etcd release that fixes the most findings of a run, using the upstream issue table. */
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import type { RootCause } from './diagnose';
 import { isEtcd, issueWithId, releasesOf, type TestedStore } from './upstream';
 import { compareVersions, isFixedIn, releaseLineOf, newestReleases } from './upstreamIssue';

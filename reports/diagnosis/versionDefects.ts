@@ -1,6 +1,6 @@
 /** Looks up the version of a live etcd cluster in the table of upstream issues. */
 import type { SharedAdvice } from '../../src/advice';
-import { counted } from '../../src/basics/words';
+import { counted } from '../../src/base/helpers/words';
 import { affects, compareVersions, newestReleaseOf, releaseLineOf } from './upstreamIssue';
 import { upstreamIssues } from './upstreamIssues';
 

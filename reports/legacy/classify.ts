@@ -2,7 +2,7 @@
  * FROZEN. Classifies a failure that was stored without a finding, by matching the sentences that
  * those versions wrote. Results of this version never come here; do not add patterns.
  */
-import { capitalized } from '../../src/basics/words';
+import { capitalized } from '../../src/base/helpers/words';
 import { placeOf, plainTitle, checkNameOf, checkIdOf } from '../checkNames';
 import type { Contradiction, PropertyResult } from '../runReport';
 import { defects, type Defect } from './defects';

@@ -4,7 +4,7 @@
  * A defect is new if no earlier night had it. A night that does not meet it proves nothing: only a
  * replay of its plan makes it fixed, and then it is new again if it returns.
  */
-import { firstResult, groupBy } from '../../src/basics/lists';
+import { firstResult, groupBy } from '../../src/base/helpers/lists';
 import type { Replay } from '../changes';
 import { checkIdOf, splitCheckName } from '../checkNames';
 import { currentName } from '../diagnosis/upstream';

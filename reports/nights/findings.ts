@@ -1,6 +1,6 @@
 /** Groups the results of the latest night into findings, and says how long each has been there. */
 import { isApiDeviation, rankOf } from '../../models/check';
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import { plainTitle, splitCheckName } from '../checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { isDrill } from '../drills';

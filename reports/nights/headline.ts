@@ -1,5 +1,5 @@
 /** What the nightly report says first: its headline, missing results, and changed versions. */
-import { counted, listed, shortened } from '../../src/basics/words';
+import { counted, listed, shortened } from '../../src/base/helpers/words';
 import { placeOf, splitCheckName } from '../checkNames';
 import { stateOf } from '../runReport';
 import { quotaForecasts } from './backupTrend';
@@ -16,7 +16,7 @@ import {
   type Night,
   type NightState,
 } from './nights';
-import { groupBy, sum } from '../../src/basics/lists';
+import { groupBy, sum } from '../../src/base/helpers/lists';
 
 export interface NightHeadline {
   /** The verdict, which gives the headline its colour. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { emptyReport } from '../../chaos/run/report';
 import { findingKinds, findingOf } from '../../models';
-import { MIB } from '../../src/basics/sizes';
+import { MIB } from '../../src/base/helpers/sizes';
 import { failed, inconclusive, passed } from '../checkResults';
 import type { PropertyResult, RunReport } from '../runReport';
 import { writeJson } from '../writers/json';

@@ -1,7 +1,7 @@
 /** The chat message of a night: its headline, what is new, what has changed, and what to do. */
-import { escapeChat } from '../../src/basics/escapes';
-import { firstResult, sum } from '../../src/basics/lists';
-import { counted, listed } from '../../src/basics/words';
+import { escapeChat } from '../../src/base/helpers/escapes';
+import { firstResult, sum } from '../../src/base/helpers/lists';
+import { counted, listed } from '../../src/base/helpers/words';
 import { targetText } from '../checkNames';
 import { causeTitle, expiryLines, redactCause } from '../diagnosis/findingText';
 import { drillLines } from '../drills';

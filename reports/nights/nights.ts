@@ -1,5 +1,5 @@
 /** Groups test runs by night, and tracks the checks and the defects of each target. */
-import { groupBy } from '../../src/basics/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import type { Replay } from '../changes';
 import { checkNameOf } from '../checkNames';
 import type { MissingRun, PropertyResult } from '../runReport';

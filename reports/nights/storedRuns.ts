@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { targetLabels } from '../checkNames';
 import { type StoredResult, reportIn } from '../resultFile';
 import { type RunReport, peakMemoryMiB } from '../runReport';
-import { sum } from '../../src/basics/lists';
+import { sum } from '../../src/base/helpers/lists';
 
 export interface StoredRun extends Omit<RunReport, 'histories' | 'series'> {
   /** The run's directory relative to the folder of all runs, with `/` as the separator. */

@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 
 import type { Verdict } from '../runReport';
-import { writeAtomically } from '../writeAtomically';
+import { writeAtomically } from '../../src/base/runtime/writeAtomically';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
 import { withTrendChecks } from './backupTrend';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { packageDirectory } from '../../src/runtime/packageDirectory';
+import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { type Content, htmlDocument } from '../writers/markup';
 
 const IMPORT = /^import [^']*'\.\/(.+)';$/gm;

@@ -2,8 +2,8 @@
 import { mkdirSync, rmdirSync, rmSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { escapeMarkdown } from '../../src/basics/escapes';
-import { counted, listed } from '../../src/basics/words';
+import { escapeMarkdown } from '../../src/base/helpers/escapes';
+import { counted, listed } from '../../src/base/helpers/words';
 import { targetText } from '../checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { causeTitle, describeScript, findingDetails, scripted } from '../diagnosis/findingText';
@@ -13,7 +13,7 @@ import { clusterSizeOf } from '../diagnosis/upstream';
 import { describeVulnerability } from '../diagnosis/vulnerability';
 import { optionValue, pastable } from '../invocation';
 import type { RunReport } from '../runReport';
-import { writeAtomically } from '../writeAtomically';
+import { writeAtomically } from '../../src/base/runtime/writeAtomically';
 import { codeBlock, detailLine } from './markdown';
 
 const FOLDER = 'findings';

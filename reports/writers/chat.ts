@@ -1,5 +1,5 @@
 /** Formats the summary of a run as a chat message. */
-import { escapeChat } from '../../src/basics/escapes';
+import { escapeChat } from '../../src/base/helpers/escapes';
 import { changeSections } from '../changeText';
 import { diagnose } from '../diagnosis/diagnose';
 import {

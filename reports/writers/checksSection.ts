@@ -1,6 +1,6 @@
 /** Renders the checks of a run, collapsed by verdict, and the reasons of an inconclusive run. */
-import { groupBy } from '../../src/basics/lists';
-import { capitalized, counted, truncate } from '../../src/basics/words';
+import { groupBy } from '../../src/base/helpers/lists';
+import { capitalized, counted, truncate } from '../../src/base/helpers/words';
 import type { RootCause } from '../diagnosis/diagnose';
 import {
   evidencePhrases,

@@ -2,7 +2,7 @@
  * Renders the steps of a counterexample, and the checker's reasoning about them. A step with a time
  * span gets a bar in its own row, so the text and the picture are one list.
  */
-import { capitalized } from '../../src/basics/words';
+import { capitalized } from '../../src/base/helpers/words';
 import { operationsIntro, timeSpanText } from '../contradictions';
 import type { ContradictingOperation, Contradiction } from '../runReport';
 import { collapsible, html, type Markup, tag } from './markup';

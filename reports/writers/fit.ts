@@ -4,7 +4,7 @@
  *
  * The most severe items are kept, in document order, and the omitted items are counted.
  */
-import { truncate } from '../../src/basics/words';
+import { truncate } from '../../src/base/helpers/words';
 import { groupDigits } from '../runReport';
 
 /** A part of a document that can be omitted. */

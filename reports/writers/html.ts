@@ -18,7 +18,7 @@ import { notesSection, runSection } from './runDetails';
 import { runHeader, runHeadline } from './runHeader';
 import { checksOf } from './timelinePlaces';
 import { timelineData, timelineSection } from './timelineSection';
-import { capitalized } from '../../src/basics/words';
+import { capitalized } from '../../src/base/helpers/words';
 
 export function writeHtml(report: RunReport): string {
   const { properties, histories } = report;

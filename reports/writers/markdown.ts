@@ -1,6 +1,6 @@
 /** summary.md: the verdict for a pull request or a CI job page. */
-import { escapeMarkdown, escapeTerminal, withoutMentions } from '../../src/basics/escapes';
-import { counted, truncate } from '../../src/basics/words';
+import { escapeMarkdown, escapeTerminal, withoutMentions } from '../../src/base/helpers/escapes';
+import { counted, truncate } from '../../src/base/helpers/words';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { partTable, reasonsOf } from '../diagnosis/overview';
 import { upstreamDetails } from '../diagnosis/upstream';

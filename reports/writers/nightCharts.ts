@@ -5,7 +5,7 @@ import type { Nights } from '../nights/nights';
 import type { StoredRun } from '../nights/storedRuns';
 import { formatSeconds, groupDigits, faultCountOf } from '../runReport';
 import { html, type Markup, type Content, tag, section } from './markup';
-import { sum } from '../../src/basics/lists';
+import { sum } from '../../src/base/helpers/lists';
 import { table } from './table';
 
 interface Measure {

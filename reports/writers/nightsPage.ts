@@ -4,7 +4,7 @@
  *
  * Only the copy buttons need a script, so the page opens anywhere and can be printed.
  */
-import { counted, truncate } from '../../src/basics/words';
+import { counted, truncate } from '../../src/base/helpers/words';
 import { causeTitle, redactCause } from '../diagnosis/findingText';
 import { environmentChanges, nightHeadline } from '../nights/headline';
 import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';

@@ -1,5 +1,5 @@
 /** Renders the latest nightly run as Markdown: headline, one row per target, and findings. */
-import { escapeMarkdown } from '../../src/basics/escapes';
+import { escapeMarkdown } from '../../src/base/helpers/escapes';
 import { redactCause, causeTitle } from '../diagnosis/findingText';
 import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
 import { nightStateOf, type Nights } from '../nights/nights';

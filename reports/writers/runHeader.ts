@@ -1,5 +1,5 @@
 /** Renders the top of a run's page: the store and the result, then the main facts of the run. */
-import { counted, plural } from '../../src/basics/words';
+import { counted, plural } from '../../src/base/helpers/words';
 import { regressionCount } from '../changeText';
 import { targetText } from '../checkNames';
 import type { RootCause } from '../diagnosis/diagnose';

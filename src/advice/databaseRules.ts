@@ -1,5 +1,5 @@
 /** Advice rules about the database file of a member: its quota, free pages and old revisions. */
-import { MIB } from '../basics/sizes';
+import { MIB } from '../base/helpers/sizes';
 import { autoCompaction, compactionCommands, defragmentation } from './maintenance';
 import { revisionsKept } from './memory';
 import { commandRemedy, smallerWrites, VIA_RESTART, type Remedy } from './remedies';

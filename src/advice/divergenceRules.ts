@@ -1,6 +1,6 @@
 /** Advice for members that hold different data, with or without the CORRUPT alarm. */
-import { shellWord } from '../basics/shell';
-import { listed } from '../basics/words';
+import { shellWord } from '../base/helpers/shell';
+import { listed } from '../base/helpers/words';
 import { atVoter, backupCommand, votersOf, type Reach } from './maintenance';
 import { commandRemedy, type Remedy } from './remedies';
 import { agreementOf, replicaText, type Agreement, type Replica, type Replicas } from './replicas';

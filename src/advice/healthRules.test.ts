@@ -1,7 +1,7 @@
 import { databaseOf, withSample, type SampleHistory } from './sampleHistory';
 import { healthWarnings, type HealthInput } from './healthRules';
 import { scrapeOf, type Scrape } from './scrape';
-import { MIB } from '../basics/sizes';
+import { MIB } from '../base/helpers/sizes';
 
 const DAY = 86_400;
 const START_SECONDS = 1_800_000_000;

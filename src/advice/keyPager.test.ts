@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { MIB } from '../basics/sizes';
+import { MIB } from '../base/helpers/sizes';
 import { KeyPager } from './keyPager';
 
 /** Scans sorted keys as etcd would serve them, and adds up what the member does for it. */

@@ -10,7 +10,7 @@
  *
  * Keys are strings of bytes here, with one character from 0 to 255 for each byte.
  */
-import { MIB } from '../basics/sizes';
+import { MIB } from '../base/helpers/sizes';
 
 export interface PageRequest {
   readonly key: string;

@@ -1,5 +1,5 @@
 /** Estimates the live data and the past writes of a store from its keys and their versions. */
-import { MIB } from '../basics/sizes';
+import { MIB } from '../base/helpers/sizes';
 import { WriteSample, type WriteSummary } from './writes';
 
 export interface StoredKey {

@@ -1,5 +1,5 @@
 /** Advice rules about the in-memory Raft log of a member, and the writes that fill it. */
-import { KIB, MIB } from '../basics/sizes';
+import { KIB, MIB } from '../base/helpers/sizes';
 import { entriesInMemory } from './logWindow';
 import { fullLogOf } from './memory';
 import { twoRestarts, logRemedies, smallerWrites, type LogForecast } from './remedies';

@@ -7,7 +7,7 @@ import { retentionOf } from './retention';
 import type { AdviceInput } from './ruleInput';
 import { memberAdviceFor } from './rules';
 import { numberIn, scrapeOf, type Scrape } from './scrape';
-import { MIB } from '../basics/sizes';
+import { MIB } from '../base/helpers/sizes';
 
 /** Loads the two recorded scrapes of a member. */
 function recordedScrapes(name: string): readonly Scrape[] {

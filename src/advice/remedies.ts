@@ -1,5 +1,5 @@
 /** Ways to shrink the in-memory Raft log (smaller or fewer entries), with their savings. */
-import { KIB, MIB } from '../basics/sizes';
+import { KIB, MIB } from '../base/helpers/sizes';
 import { CATCH_UP_ENTRIES_DEFAULT, isBefore, logWindow } from './logWindow';
 import { fullLogOf, type MemoryEstimate } from './memory';
 import { LARGE_ENTRY_BYTES, LARGE_VALUE_BYTES } from './retention';

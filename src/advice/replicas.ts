@@ -4,7 +4,7 @@
  * Invariant: a member is named only if a majority of all voters agree with each other, and not with
  * it. The CORRUPT alarm is no evidence of that: a corrupt leader raises it on healthy followers.
  */
-import { groupBy } from '../basics/lists';
+import { groupBy } from '../base/helpers/lists';
 import { amountText, countText } from './text';
 
 /**

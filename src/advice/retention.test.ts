@@ -1,5 +1,5 @@
 /** Tests the advice for an idle member, whose metrics and keys are all that is left to go by. */
-import { GIB, KIB, MIB } from '../basics/sizes';
+import { GIB, KIB, MIB } from '../base/helpers/sizes';
 import type { KeyFacts, RewrittenKey } from './keys';
 import { memoryOf } from './memory';
 import { needsMoreKeys, retentionOf } from './retention';

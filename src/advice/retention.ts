@@ -2,7 +2,7 @@
  * Decides whether a member's Raft log or database is out of proportion to the live data. Both keep
  * overwritten values long after the writes have stopped, so this works on an idle store too.
  */
-import { KIB, MIB } from '../basics/sizes';
+import { KIB, MIB } from '../base/helpers/sizes';
 import { writtenBytesOf, type KeyFacts, type RewrittenKey } from './keys';
 import { entriesInMemory } from './logWindow';
 import type { MemoryEstimate } from './memory';

@@ -5,7 +5,7 @@ import type { AdviceInput } from './ruleInput';
 import { memberAdviceFor, rules } from './rules';
 import { scrapeOf, type Scrape } from './scrape';
 import { WriteSample, type WriteSummary } from './writes';
-import { GIB, MIB } from '../basics/sizes';
+import { GIB, MIB } from '../base/helpers/sizes';
 
 type Numbers = Readonly<Record<string, number>>;
 

@@ -1,5 +1,5 @@
 /** Advice rules for one member. A rule fires only when a metric exceeds its threshold. */
-import { MIB } from '../basics/sizes';
+import { MIB } from '../base/helpers/sizes';
 import { freePages, history, quota } from './databaseRules';
 import { busyKey, largeEntries, logSize } from './logRules';
 import { isBefore } from './logWindow';

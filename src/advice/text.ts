@@ -1,5 +1,5 @@
 /** Formats sizes, counts, durations and commands for display. */
-import { plural } from '../basics/words';
+import { plural } from '../base/helpers/words';
 import type { MemoryParts } from './memory';
 
 /** Labels of the memory components, in display order. */

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import type { TargetChoice } from '../../chaos';
 import { findOnPath } from '../../chaos/targets/etcdProcess';
 import { ACCEPTED_PREFIX, changesBetween, type NightlyBuild } from '../../reports/nights/builds';
-import { orUsageError, UsageError } from '../runtime/command/usageError';
-import { readText } from '../runtime/textFile';
+import { orUsageError, UsageError } from '../base/runtime/command/usageError';
+import { readText } from '../base/runtime/textFile';
 import { parseEtcdFlags } from './verify/memberOptions';
 import type { TargetOptions } from './verify/targetOptions';
 

@@ -1,9 +1,9 @@
 /** `--baseline`: runs a command's tests on a second build too, and reports what changed. */
 import type { TargetChoice } from '../../chaos';
 import { parseDiff } from '../../chaos/reach/diff';
-import { MIB } from '../basics/sizes';
-import { orUsageError, UsageError } from '../runtime/command/usageError';
-import { readText } from '../runtime/textFile';
+import { MIB } from '../base/helpers/sizes';
+import { orUsageError, UsageError } from '../base/runtime/command/usageError';
+import { readText } from '../base/runtime/textFile';
 import { acceptedBuildsIn, changesSince } from './acceptedBuild';
 import type { Flags, OptionsOf } from './flags';
 import { parseTarget } from './verify/target';

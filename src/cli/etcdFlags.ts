@@ -1,6 +1,6 @@
 /** Parses flag values like Go's `flag` package, so etcd command lines work with `serve`. */
 import { InvalidArgumentError } from 'commander';
-import { parseDuration } from '../basics/goDuration';
+import { parseDuration } from '../base/helpers/goDuration';
 import { bytesIn, durationIn } from './units';
 
 const trueValues: ReadonlySet<string> = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);

@@ -6,7 +6,7 @@ import { Command, Option } from 'commander';
 import { sectionsText, type HelpSection } from './help/layout';
 import { type OptionGroups, groupOptions } from './help/optionGroups';
 import { printWarning } from './output';
-import { UsageError } from '../runtime/command/usageError';
+import { UsageError } from '../base/runtime/command/usageError';
 
 interface Flag {
   /** A flag without help is unlisted: an old spelling that must keep working. */

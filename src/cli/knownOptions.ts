@@ -11,10 +11,10 @@ import {
 import { describeExpiry, isCurrent, unmatchableNotes } from '../../reports/knownFailures';
 import { KNOWN_BYTES_MAX, today } from '../../reports/knownLines';
 import { acceptedPlans } from '../../reports/storedPlans';
-import { realPathOf, rewriteText } from '../../reports/writeAtomically';
-import { counted } from '../basics/words';
-import { readText } from '../runtime/textFile';
-import { UsageError, orUsageError } from '../runtime/command/usageError';
+import { realPathOf, rewriteText } from '../base/runtime/writeAtomically';
+import { counted } from '../base/helpers/words';
+import { readText } from '../base/runtime/textFile';
+import { UsageError, orUsageError } from '../base/runtime/command/usageError';
 import type { Flags } from './flags';
 import { planFolderOf, storePlans } from './knownPlans';
 import { printWarning } from './output';

@@ -17,9 +17,9 @@ import { isCurrent } from '../../reports/knownFailures';
 import { today } from '../../reports/knownLines';
 import { storedRuns } from '../../reports/nights/storedRuns';
 import { isPlanOf, plansOfRun, withoutFixed } from '../../reports/storedPlans';
-import { rewriteText } from '../../reports/writeAtomically';
-import { orUsageError } from '../runtime/command/usageError';
-import { readText } from '../runtime/textFile';
+import { rewriteText } from '../base/runtime/writeAtomically';
+import { orUsageError } from '../base/runtime/command/usageError';
+import { readText } from '../base/runtime/textFile';
 import type { Flags } from './flags';
 import { printWarning } from './output';
 

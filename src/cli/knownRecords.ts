@@ -4,12 +4,12 @@ import { dirname, join, parse } from 'node:path';
 
 import type { StoredRecord } from '../../chaos/record/facts';
 import { parseRecord, recordText } from '../../chaos/record/recordFile';
-import { rewriteText } from '../../reports/writeAtomically';
-import { sum } from '../basics/lists';
-import { MIB } from '../basics/sizes';
-import { counted } from '../basics/words';
-import { orUsageError, UsageError } from '../runtime/command/usageError';
-import { readText } from '../runtime/textFile';
+import { rewriteText } from '../base/runtime/writeAtomically';
+import { sum } from '../base/helpers/lists';
+import { MIB } from '../base/helpers/sizes';
+import { counted } from '../base/helpers/words';
+import { orUsageError, UsageError } from '../base/runtime/command/usageError';
+import { readText } from '../base/runtime/textFile';
 import { printWarning } from './output';
 
 const RECORD_BYTES_MAX = 64 * MIB;

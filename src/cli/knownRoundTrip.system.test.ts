@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
 import { parseKnownFailures, type RunReport } from '../../reports';
-import { exitCodes } from '../runtime/command/exitCodes';
+import { exitCodes } from '../base/runtime/command/exitCodes';
 
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-known-'));

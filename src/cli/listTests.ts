@@ -1,6 +1,6 @@
 /** `--list` of `verify` and `chaos`: prints every situation and scenario with what it checks. */
 import { needsMinutes, scenarios, situations } from '../../chaos';
-import { columnsOf, wrap } from '../basics/wrap';
+import { columnsOf, wrap } from '../base/helpers/wrap';
 
 interface ListedTest {
   readonly name: string;

@@ -1,11 +1,11 @@
 #!/usr/bin/env node
 /** The `crucible` command: runs the program, and turns its errors into messages and exit codes. */
 import { CommanderError } from 'commander';
-import { describeInternalError, isInternalError } from '../basics/internalError';
-import { columnsOf } from '../basics/wrap';
-import { exitCodes } from '../runtime/command/exitCodes';
-import { watchOutput } from '../runtime/command/brokenPipe';
-import { withoutSecrets } from '../runtime/secrets';
+import { describeInternalError, isInternalError } from '../base/helpers/internalError';
+import { columnsOf } from '../base/helpers/wrap';
+import { exitCodes } from '../base/runtime/command/exitCodes';
+import { watchOutput } from '../base/runtime/command/brokenPipe';
+import { withoutSecrets } from '../base/runtime/secrets';
 import { buildProgram } from './program';
 import { noteSecretOptions } from './secretOptions';
 import type * as ErrorText from './usage/errorText';

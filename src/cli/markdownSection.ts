@@ -1,7 +1,7 @@
 /** Keeps a generated section of a user's Markdown file up to date, and leaves the rest as it is. */
 import { existsSync, readFileSync } from 'node:fs';
 
-import { writeAtomically } from '../../reports/writeAtomically';
+import { writeAtomically } from '../base/runtime/writeAtomically';
 
 const LINE = /[^\r\n]*(?:\r\n?|\n|$)/g;
 /** A line without its indentation, its end, and the BOM of UTF-8 as Latin-1 reads it. */

@@ -15,8 +15,8 @@ import {
   overallVerdict,
   type RunReport,
 } from '../../reports';
-import { writeAtomically } from '../../reports/writeAtomically';
-import { runProgram } from '../runtime/runProgram';
+import { writeAtomically } from '../base/runtime/writeAtomically';
+import { runProgram } from '../base/runtime/runProgram';
 import { postToWebhook } from './webhook';
 import type { Flags, OptionsOf } from './flags';
 import { printWarning } from './output';

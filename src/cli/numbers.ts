@@ -1,7 +1,7 @@
 /** Parsers for numeric options. Commander adds the option and its value to each error. */
 import { availableParallelism } from 'node:os';
 import { InvalidArgumentError } from 'commander';
-import type { Shard } from '../basics/shard';
+import type { Shard } from '../base/helpers/shard';
 
 /** The upper limit of numeric options, far above any useful duration or rate. */
 export const POSITIVE_MAX = 1e7;

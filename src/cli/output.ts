@@ -1,5 +1,5 @@
 /** Prints the results and warnings of commands, wrapped to the width of the terminal. */
-import { fitLines, columnsOf } from '../basics/wrap';
+import { fitLines, columnsOf } from '../base/helpers/wrap';
 
 export function printText(text: string): void {
   process.stdout.write(fitLines(text, columnsOf(process.stdout)));

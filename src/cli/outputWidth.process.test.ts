@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeReports } from '../../reports';
 import { lossyStoreFailures, reportWith } from '../../reports/diagnosis/testing';
-import { ProgressLine } from '../runtime/command/progress';
+import { ProgressLine } from '../base/runtime/command/progress';
 
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-width-'));

@@ -1,6 +1,6 @@
 /** Builds the `crucible` program. Only the requested command is loaded, so that it starts fast. */
 import { Command, Option } from 'commander';
-import { packageVersion } from '../runtime/packageDirectory';
+import { packageVersion } from '../base/runtime/packageDirectory';
 import { commands } from './commands/registry';
 import { examples, helpLayout, paragraph } from './help/layout';
 import { unknownName } from './usage/names';

@@ -12,12 +12,12 @@ import {
 import { nextCommandLines } from '../../reports/diagnosis/nextCommands';
 import type { CliInvocation } from '../../reports/invocation';
 import { notifyFlags } from './notify';
-import { exitCodeOf } from '../runtime/command/exitCodes';
+import { exitCodeOf } from '../base/runtime/command/exitCodes';
 import { knownFlags } from './knownOptions';
 import { earlierDefects } from './knownPlans';
-import { columnsOf } from '../basics/wrap';
+import { columnsOf } from '../base/helpers/wrap';
 import { jsonFlag, type Flags, type OptionsOf } from './flags';
-import type { Task } from '../runtime/command/interrupt';
+import type { Task } from '../base/runtime/command/interrupt';
 import type { FinishedRun } from './runWithReport';
 
 /** The flags of the commands whose result is a stored run. */

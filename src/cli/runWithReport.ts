@@ -25,8 +25,8 @@ import {
 import { maskedResult } from '../../reports/maskedResult';
 import { notifyRunFinished, type NotifyOptions } from './notify';
 import { markKnown, type KnownFile } from './knownOptions';
-import type { Shard } from '../basics/shard';
-import { maskFilesIn } from '../runtime/secretFiles';
+import type { Shard } from '../base/helpers/shard';
+import { maskFilesIn } from '../base/runtime/secretFiles';
 
 export interface ReportedRunPlan {
   readonly title: string;

@@ -1,6 +1,6 @@
 /** The secrets on our own command line, and what is shown in their place. */
-import { isPlainWord } from '../basics/credentials';
-import { noteCredentials, noteOption, withoutSecrets } from '../runtime/secrets';
+import { isPlainWord } from '../base/helpers/credentials';
+import { noteCredentials, noteOption, withoutSecrets } from '../base/runtime/secrets';
 
 const placeholders: ReadonlyMap<string, string> = new Map([
   ['--password', 'PASSWORD'],

@@ -11,7 +11,7 @@ import fc from 'fast-check';
 import { planText } from '../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
-import { shellWord } from '../basics/shell';
+import { shellWord } from '../base/helpers/shell';
 import { op } from '../history';
 
 jest.setTimeout(600_000);

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { ConfigError, type HostPort } from '../reference/server/config/clusterConfig';
 import { boolean } from './etcdFlags';
 import type { Flags, OptionsOf } from './flags';
-import { orUsageError } from '../runtime/command/usageError';
+import { orUsageError } from '../base/runtime/command/usageError';
 
 export interface ServeTls {
   readonly cert: Buffer;

@@ -1,5 +1,5 @@
 /** The short form of the simulated triage. docs/benchmarks.md has the rates of 10,000 stories. */
-import { addTo } from '../basics/lists';
+import { addTo } from '../base/helpers/lists';
 import { tellStory, type Outcome } from './testing/stories/story';
 
 jest.setTimeout(600_000);

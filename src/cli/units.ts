@@ -1,7 +1,7 @@
 /** Parses durations and sizes. A bare number has the unit that the name of its flag gives. */
 import { InvalidArgumentError } from 'commander';
-import { GIB, KIB, MIB } from '../basics/sizes';
-import { parseDuration } from '../basics/goDuration';
+import { GIB, KIB, MIB } from '../base/helpers/sizes';
+import { parseDuration } from '../base/helpers/goDuration';
 import { POSITIVE_MAX } from './numbers';
 
 const msPerUnit = { milliseconds: 1, seconds: 1_000, minutes: 60_000, hours: 3_600_000 } as const;

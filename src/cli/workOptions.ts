@@ -7,7 +7,7 @@ import { packageDirectory } from '../../reports';
 import { SEEDS_PER_JOB, type JobList, type Work } from '../fleet/job';
 import type { JobKind } from '../fleet/record';
 import { positiveInteger, atMost } from './numbers';
-import { UsageError } from '../runtime/command/usageError';
+import { UsageError } from '../base/runtime/command/usageError';
 import { duration } from './units';
 import { canonicalTarget } from './verify/targetSpelling';
 import { runtimeFlag, type Flags, type OptionsOf } from './flags';

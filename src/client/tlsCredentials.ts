@@ -8,7 +8,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { ChannelCredentials, type CallCredentials, type ChannelOptions } from '@grpc/grpc-js';
 
-import { bareHost } from '../basics/hosts';
+import { bareHost } from '../base/helpers/hosts';
 
 export interface TlsOptions {
   /** Trusted CA certificates, as PEM. Default: Node's root certificates. */

@@ -9,7 +9,7 @@
  */
 import { currentName } from '../../reports/diagnosis/upstream';
 import type { FoundFailure, JobRecord } from './record';
-import { addTo, groupBy } from '../basics/lists';
+import { addTo, groupBy } from '../base/helpers/lists';
 
 export interface FailureGroup {
   /** Id of the group. It is stable, unless an older failure of the same group arrives later. */

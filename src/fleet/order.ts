@@ -5,7 +5,7 @@
  * A job that is taken twice enqueues the same successor, which counts once. An order continues as
  * long as one of its jobs is left, so no coordinator is needed.
  */
-import { groupBy } from '../basics/lists';
+import { groupBy } from '../base/helpers/lists';
 import { abilityOf, jobAt, type Ability, type Job, type JobList, type Work } from './job';
 
 export interface JobOrder {

@@ -23,7 +23,7 @@ import {
   type Trend,
   type WorkerState,
 } from './summary';
-import { counted } from '../basics/words';
+import { counted } from '../base/helpers/words';
 import { sparkline } from '../../reports/writers/nightCharts';
 
 const FAILURES_MAX = 200;

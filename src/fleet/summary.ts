@@ -1,7 +1,7 @@
 /** Summarizes a fleet's results for its page, its feed and `crucible fleet status`. */
 import { groupFailures, isFollowUp, type FailureGroup } from './failures';
 import type { JobRecord, JobVerdict, Measures } from './record';
-import { groupBy, sum } from '../basics/lists';
+import { groupBy, sum } from '../base/helpers/lists';
 
 export interface Day {
   /** The UTC date, such as `2030-01-31`. */

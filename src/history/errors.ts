@@ -1,6 +1,6 @@
 /** The error for a history that cannot be read or recorded. It gives the file, line and text. */
 
-import { shortened } from '../basics/words';
+import { shortened } from '../base/helpers/words';
 import type { Operation } from './types';
 
 /**

@@ -14,7 +14,7 @@ const entry = join('src', 'cli', 'commands', 'serveBundle');
 const SHARED = /\/(usageError|brokenPipe|compileCache)$/;
 
 const external = ({ path }) => ({
-  path: `../../runtime/command/${SHARED.exec(path)[1]}`,
+  path: `../../base/runtime/command/${SHARED.exec(path)[1]}`,
   external: true,
 });
 

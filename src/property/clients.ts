@@ -5,7 +5,7 @@
  * indeterminate outcome, after which the client continues as a new process.
  */
 
-import { counted } from '../basics/words';
+import { counted } from '../base/helpers/words';
 import type { FaultRecord, Operation } from '../history';
 import type { Plan, PlannedOperation } from './plan';
 import type { OperationResponse, Request, ModelOperations } from './vocabulary';

@@ -2,7 +2,7 @@
 
 import fc, { type Arbitrary, type Random } from 'fast-check';
 
-import { counted } from '../basics/words';
+import { counted } from '../base/helpers/words';
 import { isArbitrary, requireArbitraries, type Drawable, type ValueArbitrary } from './arbitrary';
 import type { Links, PlannedCluster } from './plan';
 import { TestMistake } from './testMistake';

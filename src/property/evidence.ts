@@ -7,8 +7,8 @@
  */
 
 import { Dependence, type Model } from '../../models';
-import { sum, firstResult } from '../basics/lists';
-import { counted } from '../basics/words';
+import { sum, firstResult } from '../base/helpers/lists';
+import { counted } from '../base/helpers/words';
 import type { History, Operation } from '../history';
 import type { OperationResponse } from './vocabulary';
 

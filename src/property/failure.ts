@@ -1,6 +1,6 @@
 /** The error of a failed property: a summary, the trace, and how to reproduce it. */
 
-import { counted } from '../basics/words';
+import { counted } from '../base/helpers/words';
 import type { History } from '../history';
 import type { Plan } from './plan';
 import type { TraceStep } from './runTrace';

@@ -11,7 +11,7 @@ import {
   type DiagramNote,
 } from '../../reports/sequenceDiagram';
 import { html, htmlDocument } from '../../reports/writers/markup';
-import { shortened } from '../basics/words';
+import { shortened } from '../base/helpers/words';
 import type { TraceStep } from './runTrace';
 import { fullTraceLines, relevantMessages } from './traceLines';
 

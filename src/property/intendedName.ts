@@ -1,6 +1,6 @@
 /** Suggests the option or fault that a misspelled name stands for. */
 
-import { editDistance } from '../basics/editDistance';
+import { editDistance } from '../base/helpers/editDistance';
 
 /** Names up to this length tolerate one edit; with two, unrelated words would match. */
 const SHORT_NAME_LENGTH = 5;

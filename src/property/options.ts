@@ -1,7 +1,7 @@
 /** The options of `linearizable`, the property-based testing API. */
 
 import type { CheckOptions, Model } from '../../models';
-import type { DiskModel } from '../disk/crashState';
+import type { DiskModel } from '../base/disk/crashState';
 import type { Drawable, ValueArbitrary } from './arbitrary';
 import type { Reached } from './evidence';
 import type { Faults } from './faults';

@@ -6,7 +6,7 @@
  * one operation leaves the others and their messages unchanged, so a plan can be shrunk step by
  * step. With one list of decisions for the whole run, each removal would shift all the rest.
  */
-import { sum } from '../basics/lists';
+import { sum } from '../base/helpers/lists';
 import type { ClusterEvent } from './clusterEvents';
 
 /** The value generated for an operation: a key, or a key and a value. */

@@ -6,7 +6,7 @@
  */
 
 import { valueText } from '../history';
-import { shortened } from '../basics/words';
+import { shortened } from '../base/helpers/words';
 import type { RunView } from './invariants';
 import { Member } from './members';
 import { TestMistake } from './testMistake';

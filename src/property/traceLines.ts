@@ -1,7 +1,7 @@
 /** Formats a trace. A short trace keeps the messages that mattered and folds the routine ones. */
 
-import { groupBy } from '../basics/lists';
-import { counted, shortened } from '../basics/words';
+import { groupBy } from '../base/helpers/lists';
+import { counted, shortened } from '../base/helpers/words';
 import { messageName, type TraceStep } from './runTrace';
 
 /** A trace up to this length is printed in full. */

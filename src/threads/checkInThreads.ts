@@ -28,7 +28,7 @@ import {
   type History,
   type Operation,
 } from '../history';
-import { heapUse } from '../runtime/heapUse';
+import { heapUse } from '../base/runtime/heapUse';
 import type { PartitionReply, PartitionTask } from './partWorker';
 
 export interface CheckProgress extends SearchProgress {

@@ -9,7 +9,7 @@ import {
   type SearchProgress,
 } from '../../models';
 import type { Operation } from '../history';
-import { heapUse } from '../runtime/heapUse';
+import { heapUse } from '../base/runtime/heapUse';
 import { loadModel } from './modelModule';
 
 /** A task for a worker: one partition to check, with its limits. */

@@ -14,7 +14,7 @@ import {
   type DiskModel,
   type Loss,
   type Unsynced,
-} from '../../../src/disk/crashState';
+} from '../../../src/base/disk/crashState';
 import { matchesFile, type CallFault } from '../../faults/fileCallTrap';
 import type { Random } from '../../stage/random';
 import type { SweepResult } from './options';

@@ -7,7 +7,7 @@ import {
   type BuiltState,
   type DiskModel,
   type Unsynced,
-} from '../../../src/disk/crashState';
+} from '../../../src/base/disk/crashState';
 import {
   CRASH_DELAY_MS,
   crashMember,

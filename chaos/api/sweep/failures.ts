@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import type { Finding } from '../../../models';
 import type { CheckResult } from '../../../reports';
-import { MIB } from '../../../src/basics/sizes';
-import { counted } from '../../../src/basics/words';
+import { MIB } from '../../../src/base/helpers/sizes';
+import { counted } from '../../../src/base/helpers/words';
 import { allNames } from '../../targets/target';
 import { fileTail } from '../../targets/memberProcess';
 import { describeCluster } from '../failure';

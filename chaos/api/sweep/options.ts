@@ -1,7 +1,7 @@
 /** The options and the result of a crash sweep in a user's test. */
 import { types } from 'node:util';
 
-import { diskModels, type DiskModel } from '../../../src/disk/crashState';
+import { diskModels, type DiskModel } from '../../../src/base/disk/crashState';
 import { checkOptions, problemWith } from '../../targets/checkOptions';
 import type { Aim } from '../../faults/fault';
 import { callFaults, type CallFault } from '../../faults/fileCallTrap';

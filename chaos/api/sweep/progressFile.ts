@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 
-import { realPathOf, rewriteText } from '../../../reports/writeAtomically';
+import { realPathOf, rewriteText } from '../../../src/base/runtime/writeAtomically';
 import { TestMistake } from '../../targets/target';
 
 /** @throws TestMistake if the file holds something else, which must not be overwritten. */

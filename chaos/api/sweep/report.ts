@@ -2,8 +2,8 @@
 import { posix } from 'node:path';
 
 import type { CheckResult } from '../../../reports';
-import { counted, listed, plural } from '../../../src/basics/words';
-import type { DiskModel } from '../../../src/disk/crashState';
+import { counted, listed, plural } from '../../../src/base/helpers/words';
+import type { DiskModel } from '../../../src/base/disk/crashState';
 import type { CallFault } from '../../faults/fileCallTrap';
 import type { Strike } from './ambush';
 import type { SweepResult } from './options';

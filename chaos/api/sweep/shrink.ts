@@ -1,5 +1,5 @@
 /** Repeats the faults of a failure on a store without data, and looks for fewer and milder ones. */
-import { smallerStates } from '../../../src/disk/crashState';
+import { smallerStates } from '../../../src/base/disk/crashState';
 import { confirm, proofs, type Proof } from '../../plans/triage/confirmation';
 import type { Strike } from './ambush';
 import type { Failure } from './report';

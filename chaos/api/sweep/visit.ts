@@ -10,7 +10,7 @@ import {
   type CrashState,
   type DiskModel,
   type Unsynced,
-} from '../../../src/disk/crashState';
+} from '../../../src/base/disk/crashState';
 import { callFaults, type CallFault } from '../../faults/fileCallTrap';
 
 export interface Visit {

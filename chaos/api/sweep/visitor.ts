@@ -8,7 +8,7 @@ import { mkdirSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { CheckResult } from '../../../reports';
-import { programOutput } from '../../../src/runtime/runProgram';
+import { programOutput } from '../../../src/base/runtime/runProgram';
 import { checkAlive, checkHealed, markOutageSymptoms } from '../../checks/recovery';
 import { resolveAim } from '../../faults/aim';
 import { defineFault } from '../../faults/fault';

@@ -1,7 +1,7 @@
 /** Lists the keys on which members differ, since a hash only shows that they do. */
 import { crc32 } from 'node:zlib';
-import { groupBy } from '../../../src/basics/lists';
-import { counted } from '../../../src/basics/words';
+import { groupBy } from '../../../src/base/helpers/lists';
+import { counted } from '../../../src/base/helpers/words';
 import { toBuffer } from '../../../src/client';
 import type { EtcdKeyValue } from '../../../src/history';
 

@@ -4,7 +4,7 @@ import type { RuleChange } from '../../../models/etcd/accessRules';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import * as oracle from '../../../models/oracle/requests';
 import { weighted } from '../../../models/oracle/requests';
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import { mapFields, op, type TxnOperation } from '../../../src/history';
 import { create, remove, update } from '../../../src/kubernetes/requests';
 import { rpcs, rpcsByService } from '../calls/rpcs';

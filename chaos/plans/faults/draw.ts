@@ -1,7 +1,7 @@
 /** Generators of faults. Each kind is as likely as any other that a case has. */
 import fc from 'fast-check';
 
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import { damageKinds } from '../../faults/fileDamage';
 import { isRepeatable, messageKinds } from '../../targets/intercepted';
 import { oneIn } from '../draw/requests';

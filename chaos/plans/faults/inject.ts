@@ -7,7 +7,7 @@ import {
   stateNamed,
   type BuiltState,
   type DiskModel,
-} from '../../../src/disk/crashState';
+} from '../../../src/base/disk/crashState';
 import { forEachMember } from '../../faults/fault';
 import { faults } from '../../faults/faults';
 import {
@@ -19,7 +19,7 @@ import {
 import { MessageTrap } from '../../faults/messageTrap';
 import type { FileCall } from '../../targets/intercepted';
 import { Random } from '../../stage/random';
-import { counted, listed } from '../../../src/basics/words';
+import { counted, listed } from '../../../src/base/helpers/words';
 import { Undecided } from '../../stage';
 import type { RunningCluster } from '../../targets/target';
 import { settleAll } from '../../waits/wait';

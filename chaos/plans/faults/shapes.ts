@@ -4,7 +4,7 @@
  *
  * Each fault is one row of a table here, from which the other files derive their lists.
  */
-import { stateNamed } from '../../../src/disk/crashState';
+import { stateNamed } from '../../../src/base/disk/crashState';
 import { damageKinds } from '../../faults/fileDamage';
 import {
   fileCallKinds,

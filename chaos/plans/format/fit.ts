@@ -1,6 +1,6 @@
 /** Adapts a stored plan to a target, or says why that target cannot run it. */
 import { isSentByKubernetes } from '../../../models';
-import { counted } from '../../../src/basics/words';
+import { counted } from '../../../src/base/helpers/words';
 import { Unsupported } from '../../stage';
 import { harmless, suits, type Scope } from '../draw/drawPlan';
 import { featureNames, features as allFeatures, type FeatureName } from '../draw/features';

@@ -2,7 +2,7 @@
  * The server flags that plans draw from. A flag is offered if the store lists or accepts it, so no
  * table of versions is needed. None of them may change a response, except through `limitsOf`.
  */
-import { parseDuration } from '../../../src/basics/goDuration';
+import { parseDuration } from '../../../src/base/helpers/goDuration';
 import type { FlagChoices } from '../../targets/target';
 
 /** Stands for the path of a file with a secret, which the runner writes for each case. */

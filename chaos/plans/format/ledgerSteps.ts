@@ -2,7 +2,7 @@
  * The steps of a plan whose cluster has a `ledger`. Clients write unique keys throughout such a
  * step, far more than the model could follow, and the members must have them all afterwards.
  */
-import { diskModels } from '../../../src/disk/crashState';
+import { diskModels } from '../../../src/base/disk/crashState';
 import { callFault, disturbance, killAtMessage } from '../faults/shapes';
 import { count, flag, listOf, oneOf, record, within } from './shapes';
 

@@ -1,6 +1,6 @@
 /** Limits the whole of a plan, since its parts multiply: repeats, clients, times and sizes. */
-import { sum } from '../../../src/basics/lists';
-import { MIB } from '../../../src/basics/sizes';
+import { sum } from '../../../src/base/helpers/lists';
+import { MIB } from '../../../src/base/helpers/sizes';
 import { isRequest, type Plan, type RequestStep } from './plan';
 import { encode } from './shapes';
 

@@ -7,8 +7,8 @@ import { dirname, join } from 'node:path';
 
 import { findingKinds } from '../../../models';
 import { categories } from '../../../models/check';
-import { packageDirectory } from '../../../src/runtime/packageDirectory';
-import { readText } from '../../../src/runtime/textFile';
+import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
+import { readText } from '../../../src/base/runtime/textFile';
 import { capabilities } from '../../targets/target';
 import { rpcs } from '../calls/rpcs';
 import { kinds } from './kinds';

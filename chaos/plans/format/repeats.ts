@@ -1,5 +1,5 @@
 /** Expands the `repeat` items of a plan file and drops its notes, so that a run sees neither. */
-import { sum } from '../../../src/basics/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import { assertWithinLimits, type Amounts } from './limits';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -1,7 +1,7 @@
 /** Labels for what a step does: the features that it uses, and finer traits such as its options. */
 import { describeFields, describeRequest, describeSpan } from '../../../models/etcd/etcdDescribe';
-import { cached } from '../../../src/basics/cached';
-import { groupBy } from '../../../src/basics/lists';
+import { cached } from '../../../src/base/helpers/cached';
+import { groupBy } from '../../../src/base/helpers/lists';
 import { plainMessage } from '../../../src/client';
 import { leavesOf } from '../../../src/history';
 import { abbreviateHuge } from '../calls/text';

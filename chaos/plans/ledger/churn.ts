@@ -6,7 +6,7 @@
  * So each member must hold what the chain had written either before that request or after it.
  */
 import { findingKinds, findingOf } from '../../../models';
-import { listed, shortened } from '../../../src/basics/words';
+import { listed, shortened } from '../../../src/base/helpers/words';
 import { prefixEnd, type EtcdClient } from '../../../src/client';
 import { leavesOf, op, type EtcdKeyValue, type EtcdRequest } from '../../../src/history';
 import type { Random } from '../../stage/random';

@@ -1,6 +1,6 @@
 /** Compares the members' data with a ledger, and names the defect that a difference proves. */
 import { findingKinds, findingOf, type Finding, type FindingKind } from '../../../models';
-import { counted, listed, shortened } from '../../../src/basics/words';
+import { counted, listed, shortened } from '../../../src/base/helpers/words';
 import type { EtcdKeyValue } from '../../../src/history';
 import type { ProvenFinding } from '../../stage';
 import { isAcknowledged, valueOf, type LedgerWrite, type MissedWrite } from './ledger';

@@ -7,9 +7,9 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findingKinds, type Finding } from '../../../models';
-import { isInternalError } from '../../../src/basics/internalError';
-import { counted } from '../../../src/basics/words';
-import type { DiskModel } from '../../../src/disk/crashState';
+import { isInternalError } from '../../../src/base/helpers/internalError';
+import { counted } from '../../../src/base/helpers/words';
+import type { DiskModel } from '../../../src/base/disk/crashState';
 import { scriptOf } from '../../reproduce/script';
 import { Stage, Unsupported, type MakeCluster, type ProvenFinding } from '../../stage';
 import { isNotCapable } from '../../targets/target';

@@ -1,6 +1,6 @@
 /** What a sweep learns from running a plan with a ledger. */
 import type { Finding } from '../../../models';
-import type { Unsynced } from '../../../src/disk/crashState';
+import type { Unsynced } from '../../../src/base/disk/crashState';
 import type { CallTrace } from '../../faults/fileCallTrap';
 import type { ProvenFinding } from '../../stage';
 import type { Attempt } from './points';

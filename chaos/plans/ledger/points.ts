@@ -6,7 +6,7 @@
  * `@STATE` after a fault says what its power failure loses; without a point, it also chooses the
  * moment.
  */
-import { stateNamed, type CrashState } from '../../../src/disk/crashState';
+import { stateNamed, type CrashState } from '../../../src/base/disk/crashState';
 import { callFaults } from '../../faults/fileCallTrap';
 import { faultsAtCalls, isAtMessage, type FaultAtCall, type StepFault } from '../faults/shapes';
 import { activityNames, type ActivityName } from '../format/ledgerSteps';

@@ -1,5 +1,5 @@
 /** Runs the step `activity`: a member's work, a fault during it, and the check. */
-import type { BuiltState, DiskModel } from '../../../src/disk/crashState';
+import type { BuiltState, DiskModel } from '../../../src/base/disk/crashState';
 import {
   assertCanLosePower,
   callFaults,

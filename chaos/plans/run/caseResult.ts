@@ -2,8 +2,8 @@
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Script } from '../../../reports/runReport';
-import type { Unsynced } from '../../../src/disk/crashState';
-import { maskFile } from '../../../src/runtime/secretFiles';
+import type { Unsynced } from '../../../src/base/disk/crashState';
+import { maskFile } from '../../../src/base/runtime/secretFiles';
 import type { RunningCluster } from '../../targets/target';
 import type { FeatureName } from '../draw/features';
 import type { Plan, Step } from '../format/plan';

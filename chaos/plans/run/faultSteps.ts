@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { op } from '../../../src/history';
-import type { BuiltState, Unsynced } from '../../../src/disk/crashState';
+import type { BuiltState, Unsynced } from '../../../src/base/disk/crashState';
 import { crashMember } from '../../faults/fileCallTrap';
 import { damageFile, dataFiles } from '../../faults/fileDamage';
 import { Random } from '../../stage/random';

@@ -7,7 +7,7 @@ import { clientOf } from '../../targets/storeClient';
 import { hasResponse } from '../../stage';
 import { TargetError, type RunningCluster } from '../../targets/target';
 import { panicInLog } from '../../targets/logFiles';
-import { tryListDirectory } from '../../targets/systemFiles';
+import { tryListDirectory } from '../../../src/base/runtime/systemFiles';
 import { settleAll } from '../../waits/wait';
 import { limitsOf, SECRET_FILE } from '../format/flags';
 import type { Plan } from '../format/plan';

@@ -13,7 +13,7 @@
 import { crc32 } from 'node:zlib';
 
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import { leavesOf, mapFields } from '../../../src/history';
 import {
   isOpaque,

@@ -1,6 +1,6 @@
 /** What a plan needs of its cluster. */
-import { sum } from '../../../src/basics/lists';
-import { MIB } from '../../../src/basics/sizes';
+import { sum } from '../../../src/base/helpers/lists';
+import { MIB } from '../../../src/base/helpers/sizes';
 import type { TargetOptions } from '../../targets/makeTarget';
 import type { FeatureName } from '../draw/features';
 import { faultNames, faultsHealedBy, lastingFaults } from '../faults/shapes';

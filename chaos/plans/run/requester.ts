@@ -1,6 +1,6 @@
 /** Sends the requests of a case after their preconditions, and gives the replies to the model. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
-import { counted } from '../../../src/basics/words';
+import { counted } from '../../../src/base/helpers/words';
 import type { OutputOf } from '../../../src/history';
 import { MachineBusy, ResponsiveTime } from '../../waits/clock';
 import { kinds } from '../format/kinds';

@@ -4,8 +4,8 @@
  * that every feature still works.
  */
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
-import { isInternalError } from '../../../src/basics/internalError';
-import { sum } from '../../../src/basics/lists';
+import { isInternalError } from '../../../src/base/helpers/internalError';
+import { sum } from '../../../src/base/helpers/lists';
 import { op, type RequestOf } from '../../../src/history';
 import { offenceOfCrash, scriptOf } from '../../reproduce/script';
 import { Undecided } from '../../stage';

@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AlarmType, MaintenanceService } from '../../../src/api';
-import { listed } from '../../../src/basics/words';
+import { listed } from '../../../src/base/helpers/words';
 import { op, type RangeOutput } from '../../../src/history';
 import { dataFiles } from '../../faults/fileDamage';
 import type { Limits } from '../format/flags';

@@ -1,6 +1,6 @@
 /** The title of a failure, which states what went wrong as far as its symptom proves that. */
 import { rangeOptions } from '../../../src/history';
-import { listed } from '../../../src/basics/words';
+import { listed } from '../../../src/base/helpers/words';
 import { crashFinding } from '../../checks/crash';
 import { kinds } from '../format/kinds';
 import type { Request } from '../format/plan';

@@ -3,7 +3,7 @@ import { findingKinds } from '../../../models';
 import { describeKv, quoted } from '../../../models/etcd/etcdDescribe';
 import type { NaiveModel, OracleEvent } from '../../../models/oracle/naiveModel';
 import { traitsOfMissingPrevious } from '../../../models/rules/missingPrevious';
-import { counted } from '../../../src/basics/words';
+import { counted } from '../../../src/base/helpers/words';
 import { covers, type EtcdKeyValue } from '../../../src/history';
 import { reasonIn } from '../../../src/client';
 import { correctEvents, type Correct } from '../../reproduce/correct';

@@ -4,7 +4,7 @@
  */
 import { describeFields } from '../../../models/etcd/etcdDescribe';
 import type { ResponseHeader } from '../../../src/api';
-import { capitalized, shortened } from '../../../src/basics/words';
+import { capitalized, shortened } from '../../../src/base/helpers/words';
 import { plainMessage } from '../../../src/client';
 import type { WireTap } from '../../../src/client/wireTap';
 import { rpcs } from '../calls/rpcs';

@@ -15,8 +15,8 @@ import {
   type CheckResult,
   type Evidence,
 } from '../../../reports';
-import { groupBy } from '../../../src/basics/lists';
-import { counted, listed } from '../../../src/basics/words';
+import { groupBy } from '../../../src/base/helpers/lists';
+import { counted, listed } from '../../../src/base/helpers/words';
 import { crashFinding } from '../../checks/crash';
 import type { Scope } from '../draw/drawPlan';
 import { featureNames } from '../draw/features';

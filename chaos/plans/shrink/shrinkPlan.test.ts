@@ -1,6 +1,6 @@
 /** Each attempt needs a cluster, so the shrinker must try the most promising candidates first. */
 import { leavesOf, op } from '../../../src/history';
-import { stateNamed } from '../../../src/disk/crashState';
+import { stateNamed } from '../../../src/base/disk/crashState';
 import { restart, type Plan, type Step } from '../format/plan';
 import { shrinkPlan, type ShrinkOptions } from './shrinkPlan';
 

@@ -3,7 +3,7 @@
  * cluster, so the candidates that remove the most come first. fast-check's own shrinker reaches the
  * same lengths in up to three times as many attempts.
  */
-import type { Unsynced } from '../../../src/disk/crashState';
+import type { Unsynced } from '../../../src/base/disk/crashState';
 import { features } from '../draw/features';
 import { featuresOf } from '../format/requestFeatures';
 import { shiftRevisions, withPlainSetup, withUsualKeys, withUsualValues } from './plainerSteps';

@@ -5,7 +5,7 @@ import {
   smallerStates,
   stateNamed,
   type Unsynced,
-} from '../../../src/disk/crashState';
+} from '../../../src/base/disk/crashState';
 import { simplerMessages } from '../calls/text';
 import { hasOperations } from '../draw/transactions';
 import { lastingFaults, type LastingFault, type StepFault } from '../faults/shapes';

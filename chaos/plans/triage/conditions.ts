@@ -5,7 +5,7 @@
  *
  * Stored plans hold their triggers, so a condition must never be renamed.
  */
-import { cached } from '../../../src/basics/cached';
+import { cached } from '../../../src/base/helpers/cached';
 import { leavesOf, mapFields, op } from '../../../src/history';
 import { create } from '../../../src/kubernetes/requests';
 import { faultNames, lastingFaults, stepFaults } from '../faults/shapes';

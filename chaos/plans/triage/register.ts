@@ -17,7 +17,7 @@ import { isSought, type Familiar } from './replay';
 import { hasTriggerOf, isIdentical, mayBeFormOf } from './sameness';
 import type { StoredDefect } from './stored';
 import { mayFollowFrom } from './consequences';
-import { addTo } from '../../../src/basics/lists';
+import { addTo } from '../../../src/base/helpers/lists';
 import type { Symptom } from '../format/symptoms';
 
 export interface RegisterOptions {

@@ -3,7 +3,7 @@
  * that plan fails there. A stored defect that the build lacks excuses no other failure.
  */
 import type { Replay, StoredPlan, Tally } from '../../../reports/changes';
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import type { Plan } from '../format/plan';
 import { parsePlan, planText, type Shown } from '../format/planFile';
 import type { Failure } from '../run/failure';

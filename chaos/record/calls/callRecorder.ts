@@ -5,7 +5,7 @@
  * or an election, the other calls go to a new cluster.
  */
 import { findingKinds, findingOf } from '../../../models';
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import { MachineBusy } from '../../waits/clock';
 import { keyOf, type Fact, type PartContext, type Recording, type Seen } from '../facts';
 import { seenIn } from '../observe';

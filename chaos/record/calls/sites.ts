@@ -1,7 +1,7 @@
 /** Provides the cluster of a part, and a new one whenever that has been spoilt. */
 import { join } from 'node:path';
 
-import { isInternalError } from '../../../src/basics/internalError';
+import { isInternalError } from '../../../src/base/helpers/internalError';
 import { Undecided } from '../../stage';
 import type { PartContext, Recording } from '../facts';
 import { isDisturbed } from './admin';

@@ -1,5 +1,5 @@
 /** Records the syncs and renames of one member in each activity of the crash sweep. */
-import { addTo } from '../../../src/basics/lists';
+import { addTo } from '../../../src/base/helpers/lists';
 import { activityNames, type ActivityName } from '../../plans/format/ledgerSteps';
 import { activities, isPossible } from '../../plans/ledger/activities';
 import { Testbed } from '../../plans/ledger/testbed';

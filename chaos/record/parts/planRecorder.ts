@@ -1,7 +1,7 @@
 /** Records the calls of a plan. A request that overlaps another, or meets a fault, is left out. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type { WatchResponse } from '../../../src/api';
-import { groupBy, sum } from '../../../src/basics/lists';
+import { groupBy, sum } from '../../../src/base/helpers/lists';
 import { collectingTap, type WireCall } from '../../../src/client/wireTap';
 import { hasFault, requestOf, type Plan } from '../../plans/format/plan';
 import { describePlanned } from '../../plans/format/traits';

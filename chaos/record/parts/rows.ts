@@ -1,6 +1,6 @@
 /** Records the result of each row of the conformance table, and the responses that it got. */
 import type { ApiResult } from '../../../reports';
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import type { Outcome } from '../../validate/validation';
 import type { Part, Seen } from '../facts';
 import { abridged, seenIn, SET, withoutNumbers, type Rewrite } from '../observe';

@@ -2,7 +2,7 @@
  * Rolls a cluster with keys, leases, users and former members from the baseline to a build, and
  * back. The baseline records this part too, as a rolling restart, which is the control.
  */
-import { isInternalError } from '../../../src/basics/internalError';
+import { isInternalError } from '../../../src/base/helpers/internalError';
 import { crashOf } from '../../checks/crash';
 import { without } from '../../plans/format/shapes';
 import { Unsupported } from '../../stage';

@@ -9,7 +9,7 @@ import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 
 import { bytesText } from '../../../src/advice';
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import { findOnPath } from '../../targets/etcdProcess';
 import { programEnvironment } from '../../targets/programEnvironment';
 import { MachineLimit, TargetError } from '../../targets/target';

@@ -13,9 +13,9 @@ import {
 } from '../../../reports/drills';
 import { formatSeconds, peakMemoryMiB, verdictLabels } from '../../../reports/runReport';
 import { MaintenanceService } from '../../../src/api';
-import { isInternalError } from '../../../src/basics/internalError';
-import { GIB, MIB } from '../../../src/basics/sizes';
-import { listed } from '../../../src/basics/words';
+import { isInternalError } from '../../../src/base/helpers/internalError';
+import { GIB, MIB } from '../../../src/base/helpers/sizes';
+import { listed } from '../../../src/base/helpers/words';
 import { emptyReport, reportOf, type ReportOptions } from '../../run/report';
 import { decided } from '../../runners/scenario';
 import { Stage } from '../../stage';

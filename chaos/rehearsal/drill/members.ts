@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 
 import { isBefore } from '../../../src/advice';
-import { GIB, MIB } from '../../../src/basics/sizes';
+import { GIB, MIB } from '../../../src/base/helpers/sizes';
 import type { VersionedBinary } from '../../targets/binaryVersions';
 import type { DataLocation } from '../../targets/clusterOptions';
 import { withOverrides } from '../../targets/clusterStart';

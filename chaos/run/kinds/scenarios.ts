@@ -1,6 +1,6 @@
 /** A scenario as a test. The timed ones share the time that those of a fixed length leave. */
 import { overallVerdict, skipped, verdictLabels } from '../../../reports';
-import { sum } from '../../../src/basics/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import type { ChaosResult } from '../../runners/options';
 import type { Scenario } from '../../runners/scenario';
 import type { Job } from '../../schedule/job';

@@ -3,7 +3,7 @@
  * blocks this process, so every test whose clients run here waits for it.
  */
 import { skipped, type CheckResult } from '../../../reports';
-import { describeInternalError, isInternalError } from '../../../src/basics/internalError';
+import { describeInternalError, isInternalError } from '../../../src/base/helpers/internalError';
 import { casesCheck } from '../../plans/search/results';
 import type { Amount } from '../../schedule/job';
 import { EXPLORE, exploreScenario, SHORT_CASES } from '../../searches/explore/explore';

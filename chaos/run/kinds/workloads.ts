@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { groupDigits, hasResponse, inconclusive, skipped } from '../../../reports';
-import { describeInternalError, isInternalError } from '../../../src/basics/internalError';
-import { sum } from '../../../src/basics/lists';
-import { counted } from '../../../src/basics/words';
+import { describeInternalError, isInternalError } from '../../../src/base/helpers/internalError';
+import { sum } from '../../../src/base/helpers/lists';
+import { counted } from '../../../src/base/helpers/words';
 import { API_SERVER_TEST_NAME } from '../../apiserver/apiServerTest';
 import {
   chaosDefaults,

@@ -4,8 +4,8 @@
  * file system calls cannot be intercepted, it crashes members at random moments.
  */
 import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../../reports';
-import { sum } from '../../../src/basics/lists';
-import { counted, listed } from '../../../src/basics/words';
+import { sum } from '../../../src/base/helpers/lists';
+import { counted, listed } from '../../../src/base/helpers/words';
 import { callFaults, type CallFault } from '../../faults/fileCallTrap';
 import { activityNames } from '../../plans/format/ledgerSteps';
 import type { ClusterPlan } from '../../plans/format/plan';

@@ -9,7 +9,7 @@ import {
   nameOfState,
   type DiskModel,
   type Unsynced,
-} from '../../../src/disk/crashState';
+} from '../../../src/base/disk/crashState';
 import type { ActivityName } from '../../plans/format/ledgerSteps';
 import type { Random } from '../../stage/random';
 import type { Attempt } from '../../plans/ledger/points';

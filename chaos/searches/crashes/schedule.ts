@@ -5,8 +5,8 @@
  * sweep samples all of them. Within a combination, every point is visited before any is repeated.
  * Power failures at unsynced changes take turns with all of that; see `Risks`.
  */
-import { sum } from '../../../src/basics/lists';
-import type { DiskModel } from '../../../src/disk/crashState';
+import { sum } from '../../../src/base/helpers/lists';
+import type { DiskModel } from '../../../src/base/disk/crashState';
 import type { CallFault } from '../../faults/fileCallTrap';
 import type { FaultAtCall } from '../../plans/faults/shapes';
 import type { ActivityName } from '../../plans/format/ledgerSteps';

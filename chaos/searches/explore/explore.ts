@@ -7,7 +7,7 @@ import { join } from 'node:path';
 
 import type fc from 'fast-check';
 import type { CheckResult } from '../../../reports';
-import { counted, shortened } from '../../../src/basics/words';
+import { counted, shortened } from '../../../src/base/helpers/words';
 import type { SearchSettings } from '../../plans/triage/earlier';
 import { thisMachine } from '../../waits/machine';
 import { Admission } from '../../schedule/admission';

@@ -5,7 +5,7 @@
  * directed plans, a plan follows the protocol's own cycle, and draws every detail of it: messages
  * are disturbed, logs diverge, leadership changes, and old messages arrive late.
  */
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import { isRepeatable, messageKinds, type MessageKind } from '../../targets/intercepted';
 import type { KillAtMessage } from '../../plans/faults/shapes';
 import type { Step, StepOf } from '../../plans/format/plan';

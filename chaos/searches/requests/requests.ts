@@ -8,7 +8,7 @@
  */
 import { join } from 'node:path';
 import { groupDigits, type CheckResult, type TargetReport } from '../../../reports';
-import { sum } from '../../../src/basics/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import type { Scope } from '../../plans/draw/drawPlan';
 import { fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
 import { kinds } from '../../plans/format/kinds';

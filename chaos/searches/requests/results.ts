@@ -12,7 +12,7 @@ import {
   type CheckResult,
   type Evidence,
 } from '../../../reports';
-import { sum } from '../../../src/basics/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import { kinds } from '../../plans/format/kinds';
 import { hasFault, isFault, isRequest } from '../../plans/format/plan';
 import { isUsual } from '../../plans/format/requestTraits';

@@ -2,7 +2,7 @@
 
 import type { Series } from '../../../reports';
 import type { Member } from '../../targets/target';
-import { hasProc, tryReadFile } from '../../targets/systemFiles';
+import { hasProc, tryReadFile } from '../../../src/base/runtime/systemFiles';
 import type { Session } from '../session';
 
 const INTERVAL_MS = 500;

@@ -9,7 +9,7 @@
 import { defineCheck, findingKinds } from '../../../models';
 import { MEMORY_PER_BYTE, formatMib, type EntryWindow } from '../../../models/memory';
 import { passed, skipped, type CheckResult } from '../../../reports';
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import { op } from '../../../src/history';
 import { checkGrowth, type MemoryGrowth } from '../../checks/memory';
 import { inParallel, type Stage } from '../../stage';

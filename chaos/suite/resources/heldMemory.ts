@@ -3,7 +3,7 @@
  * work is done twice, and only growth in the second pass counts: by then the member has allocated
  * its buffers, log tail and indexes.
  */
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import { violation, pass, inParallel, Unsupported, type Stage } from '../../stage';
 import { nthKey } from '../filling';
 import { ignoredCompaction } from '../ignoredCompaction';

@@ -9,7 +9,7 @@ import { describeLogWindow, MEMORY_UNMEASURABLE_REASON } from '../../checks/memo
 import type { Stage } from '../../stage';
 import { inMemoryLogOf } from '../../stage/memory';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 
 const SNAPSHOT_COUNT = 100;
 /** Allowed ratio of memory use between entry sizes; larger for third-party stores. */

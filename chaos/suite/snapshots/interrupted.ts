@@ -10,7 +10,7 @@
 import { defineCheck, findingKinds, findingOf } from '../../../models';
 import { judgeMemory, formatMib, type MemorySample } from '../../../models/memory';
 import { failed, inconclusive, passed, skipped, type CheckResult } from '../../../reports';
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import { faults } from '../../faults/faults';
 import { dataFiles } from '../../faults/fileDamage';
 import { inOrder, healLinks } from '../../faults/healing';

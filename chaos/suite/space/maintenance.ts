@@ -6,7 +6,7 @@ import { defineCheck } from '../../../models';
 import { formatMib } from '../../../models/memory';
 import { passed, inconclusive, type CheckResult } from '../../../reports';
 import { AlarmRequest_AlarmAction, AlarmType, MaintenanceService } from '../../../src/api';
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import type { RunSettings, Stage } from '../../stage';
 import { ResponsiveTime } from '../../waits/clock';
 import { SteadyWriter } from '../../workloads/clients/steadyWriter';

@@ -5,7 +5,7 @@ import { anonymousMiB } from '../../stage/gauges/memorySampler';
 import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 
 const STREAM_COUNT = 6;
 const PUT_COUNT = 80;

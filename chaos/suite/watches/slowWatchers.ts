@@ -5,7 +5,7 @@
 import { defineCheck, findingKinds } from '../../../models';
 import { formatMib } from '../../../models/memory';
 import { skipped, type CheckResult } from '../../../reports';
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import type { Stage } from '../../stage';
 import { Background } from '../../stage/background';
 import { scenarioOf, decided, type LongTest, type Scenario } from '../../runners/scenario';

@@ -10,10 +10,10 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 
 import { parseDocument, Scalar, visit } from 'yaml';
 
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import type { TlsOptions } from '../../../src/client';
-import { noteCredentials, noteVariables } from '../../../src/runtime/secrets';
-import { readText } from '../../../src/runtime/textFile';
+import { noteCredentials, noteVariables } from '../../../src/base/runtime/secrets';
+import { readText } from '../../../src/base/runtime/textFile';
 import type { Cluster } from '../target';
 import { HAS_SET_UP, lacking, needProxies } from '../abilities';
 import type { ProcessClusterOptions, Reasons } from '../clusterOptions';

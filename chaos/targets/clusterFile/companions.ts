@@ -10,7 +10,7 @@ import { closeSync, mkdirSync, openSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runProgram } from '../../../src/runtime/runProgram';
+import { runProgram } from '../../../src/base/runtime/runProgram';
 import type { Program, RecordedCompanion } from '../../reproduce/transcript';
 import { isTargetError, TargetError, type Companions, type CompanionView } from '../target';
 import { waitUntil, type WaitOptions } from '../../waits/wait';

@@ -7,8 +7,8 @@
 import { once } from 'node:events';
 import { connect as speakHttp2 } from 'node:http2';
 import { connect } from 'node:net';
-import { bareHost } from '../../../src/basics/hosts';
-import { runProgram } from '../../../src/runtime/runProgram';
+import { bareHost } from '../../../src/base/helpers/hosts';
+import { runProgram } from '../../../src/base/runtime/runProgram';
 import { TargetError, type MemberState } from '../target';
 import { waitFor, waitUntil } from '../../waits/wait';
 import { MemberUnit, type UnitAction } from '../memberUnit';

@@ -1,5 +1,5 @@
 /** Limits the whole of a cluster file, since aliases, placeholders and counts multiply. */
-import { sum } from '../../../src/basics/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import { type ClusterDocument, type RunningDocument } from './document';
 import { ClusterFileError } from './fieldReader';
 

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 
-import { programOutput } from '../../../src/runtime/runProgram';
+import { programOutput } from '../../../src/base/runtime/runProgram';
 import type { Address, NamedPorts } from '../addresses';
 import type { MemberProgram, Placement } from '../clusterOptions';
 import { rolesOf, setupOf, type MemberLocation } from '../memberSetup';

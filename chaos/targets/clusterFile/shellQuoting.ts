@@ -2,7 +2,7 @@
  * Quotes a value for the place where it is inserted into a shell script: bare, inside quotes, in a
  * here-document, or in the script of a nested `sh -c`. The shell then reads it as literal text.
  */
-import { shellWord } from '../../../src/basics/shell';
+import { shellWord } from '../../../src/base/helpers/shell';
 
 type Kind = 'code' | 'single' | 'double' | 'backticks' | 'comment' | 'document' | 'rawDocument';
 

@@ -5,8 +5,8 @@
 
 import { join } from 'node:path';
 
-import { shellWord } from '../../../src/basics/shell';
-import { packageDirectory } from '../../../src/runtime/packageDirectory';
+import { shellWord } from '../../../src/base/helpers/shell';
+import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
 import type { Template } from '../../reproduce/transcript';
 import type { CommandText } from './fieldReader';
 import { quotedAfter } from './shellQuoting';

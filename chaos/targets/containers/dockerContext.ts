@@ -6,8 +6,8 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-import { runProgramSync } from '../../../src/runtime/runProgram';
-import { tryReadFile } from '../systemFiles';
+import { runProgramSync } from '../../../src/base/runtime/runProgram';
+import { tryReadFile } from '../../../src/base/runtime/systemFiles';
 
 const DEFAULT_ENDPOINT = 'unix:///var/run/docker.sock';
 

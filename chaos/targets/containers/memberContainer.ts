@@ -12,7 +12,7 @@ import type { FileContents } from '../memberSetup';
 import { MemberUnit, STOP_LIMIT_MS } from '../memberUnit';
 import type { MemberState } from '../target';
 import { waitFor, withTimeout } from '../../waits/wait';
-import { tryReadFile } from '../systemFiles';
+import { tryReadFile } from '../../../src/base/runtime/systemFiles';
 import { EngineMemory } from './engineMemory';
 import { shadowedVariables } from './images';
 import { imageMissing, type Pod } from './pod';

@@ -8,7 +8,7 @@
 import { hostname } from 'node:os';
 
 import { processStart } from '../processTable';
-import { tryReadFile } from '../systemFiles';
+import { tryReadFile } from '../../../src/base/runtime/systemFiles';
 
 export interface RunnerIdentity {
   readonly host: string;

@@ -13,7 +13,7 @@ import type * as Testcontainers from 'testcontainers';
 
 import { TargetError } from '../target';
 import { withTimeout } from '../../waits/wait';
-import { tryReadFile } from '../systemFiles';
+import { tryReadFile } from '../../../src/base/runtime/systemFiles';
 import { dockerHostFromContext } from './dockerContext';
 
 type Client = Testcontainers.ContainerRuntimeClient;

@@ -12,7 +12,7 @@ import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 
-import { packageDirectory } from '../../../src/runtime/packageDirectory';
+import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
 import type { FileCallHandler, FileCallKind } from '../intercepted';
 import { TargetError, type Capability } from '../target';
 import { programEnvironment } from '../programEnvironment';

@@ -1,7 +1,7 @@
 /** Reads what a call is about to do, from its arguments and from /proc, while its thread waits. */
 import { closeSync, constants, openSync, readFileSync, readSync, statSync } from 'node:fs';
 
-import { MIB } from '../../../src/basics/sizes';
+import { MIB } from '../../../src/base/helpers/sizes';
 import { systemCalls, type SystemCallName } from './filter';
 
 export interface HeldCall {

@@ -1,7 +1,7 @@
 /** The files of a member that its undo log refers to. A descriptor keeps each of them alive. */
 import * as fs from 'node:fs';
 
-import { PAGE_BYTES, zeroPage, type Page } from '../../../src/disk/changes';
+import { PAGE_BYTES, zeroPage, type Page } from '../../../src/base/disk/changes';
 
 /** A file, directory or symbolic link. While the descriptor is open, its number is unique. */
 export interface OpenInode {

@@ -4,7 +4,7 @@
  */
 import * as fs from 'node:fs';
 
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import {
   isSamePlace,
   type Change,
@@ -12,8 +12,8 @@ import {
   type NameChange,
   type Place,
   type Unit,
-} from '../../../src/disk/changes';
-import { undoData } from '../../../src/disk/undoData';
+} from '../../../src/base/disk/changes';
+import { undoData } from '../../../src/base/disk/undoData';
 import { pathOf, type OpenInode } from './inodes';
 
 export function inodeNumberAt({ parent, name }: Place<OpenInode>): bigint | undefined {

@@ -3,7 +3,12 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { drawLosses, everything, stateNamed, type DiskModel } from '../../../src/disk/crashState';
+import {
+  drawLosses,
+  everything,
+  stateNamed,
+  type DiskModel,
+} from '../../../src/base/disk/crashState';
 import { Random } from '../../stage/random';
 import { FileGate, fileGateSkipReason } from './fileGate';
 import { PERL_PRELUDE, runBehindGate } from './testing/scripts';

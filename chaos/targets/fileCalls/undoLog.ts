@@ -10,16 +10,16 @@
 import { constants, fstatSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
-import { MIB } from '../../../src/basics/sizes';
-import { ChangeLog, type FileBefore, type Sync } from '../../../src/disk/changeLog';
-import { decide, describeUnits, isSamePlace, type Edit } from '../../../src/disk/changes';
+import { MIB } from '../../../src/base/helpers/sizes';
+import { ChangeLog, type FileBefore, type Sync } from '../../../src/base/disk/changeLog';
+import { decide, describeUnits, isSamePlace, type Edit } from '../../../src/base/disk/changes';
 import type {
   BuiltState,
   CrashState,
   DiskModel,
   Unsynced,
   UnsyncedLog,
-} from '../../../src/disk/crashState';
+} from '../../../src/base/disk/crashState';
 import { MachineLimit } from '../target';
 import { argumentOf, descriptorPath, inodesInRange, writeOf, type HeldCall } from './heldCall';
 import { OpenInodes, pagesOf, pathOf, type OpenInode } from './inodes';

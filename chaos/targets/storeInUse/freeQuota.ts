@@ -4,7 +4,7 @@
  * that fits the database is assumed.
  */
 import { fetchMetrics, metricsUrl, type EtcdClient, type TlsOptions } from '../../../src/client';
-import { GIB } from '../../../src/basics/sizes';
+import { GIB } from '../../../src/base/helpers/sizes';
 
 /** etcd's default quota, and the values that operators commonly raise it to. */
 const usualQuotas = [2, 4, 8, 16, 32, 64, 128].map((gib) => gib * GIB);

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { buildSync } from 'esbuild';
-import { shellWord } from '../../../src/basics/shell';
+import { shellWord } from '../../../src/base/helpers/shell';
 
 /** `store` is as for `memberMain.ts`. Each case starts members, so their code is bundled first. */
 export function clusterFileOf(store: string, directory: string): string {

@@ -8,7 +8,7 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
-import { packageDirectory } from '../../../src/runtime/packageDirectory';
+import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
 import { combined, startFront } from './front';
 import { generatedStores } from './generatedStores';
 import { unusualStores, type Habit } from './unusualStores';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { packageDirectory } from '../../../src/runtime/packageDirectory';
+import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
 import { rpcDefinitions, type RpcName } from '../../plans/run/responseFields';
 
 export type Message = Record<string, unknown>;

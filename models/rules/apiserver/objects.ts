@@ -4,7 +4,7 @@
  */
 
 import type { Operation } from '../../../src/history';
-import { countWhile } from '../../../src/basics/countWhile';
+import { countWhile } from '../../../src/base/helpers/countWhile';
 import { ChangeIndex, type IndexedChange } from '../changeIndex';
 import type { ApiView, ApiWatch, ApiWrite } from './operations';
 

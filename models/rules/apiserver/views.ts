@@ -1,6 +1,6 @@
 /** Checks that gets, lists and informer caches are fresh and match their resourceVersion. */
 
-import { firstResult } from '../../../src/basics/lists';
+import { firstResult } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import { defineRule, ruleResult, type Rule, type RuleResult, type Violation } from '../rule';
 import type { ObjectChange, KnownObjects } from './objects';

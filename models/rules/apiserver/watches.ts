@@ -1,6 +1,6 @@
 /** Checks that informer watches deliver each change once, in order, and do not expire early. */
 
-import { firstResult } from '../../../src/basics/lists';
+import { firstResult } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import { checkEach, defineRule, ruleResult, type RuleResult, type Violation } from '../rule';
 import type { KnownObjects } from './objects';

@@ -1,6 +1,6 @@
 /** Detects lost and diverged data from the final reads, which a run makes on every member. */
 
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import { findingKinds } from '../../findingKinds';
 import type { RuleInput } from '../subject';

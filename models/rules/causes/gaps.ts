@@ -1,6 +1,6 @@
 /** Tells a store that skips revisions from one whose data is wrong. */
 
-import { countWhile } from '../../../src/basics/countWhile';
+import { countWhile } from '../../../src/base/helpers/countWhile';
 import { findingKinds } from '../../findingKinds';
 import { writerOf } from '../durability';
 import type { RuleInput } from '../subject';

@@ -4,7 +4,7 @@
  * The detectors run in order. Each proves one kind of defect and repairs the history; checks that
  * pass afterwards are its symptoms. A check that still fails at the end is a separate defect.
  */
-import { countWhile } from '../../../src/basics/countWhile';
+import { countWhile } from '../../../src/base/helpers/countWhile';
 import type { Operation } from '../../../src/history';
 import { rankOf } from '../../check';
 import type { Violation } from '../rule';

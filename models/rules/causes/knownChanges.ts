@@ -6,9 +6,9 @@
  * doubtful source shows is left out.
  */
 
-import { addTo, groupBy } from '../../../src/basics/lists';
+import { addTo, groupBy } from '../../../src/base/helpers/lists';
 import { covers, type Operation } from '../../../src/history';
-import { countWhile } from '../../../src/basics/countWhile';
+import { countWhile } from '../../../src/base/helpers/countWhile';
 import { getOrInsert, highestBefore } from '../../lookups';
 import { ChangeIndex } from '../changeIndex';
 import { isLinearizable } from '../revisions';

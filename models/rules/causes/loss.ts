@@ -1,6 +1,6 @@
 /** Describes writes lost in a rollback. Final reads miss them if their keys were rewritten. */
 
-import { counted } from '../../../src/basics/words';
+import { counted } from '../../../src/base/helpers/words';
 import { findingKinds } from '../../findingKinds';
 import type { FindingKind } from '../../check';
 import { opName } from '../rule';

@@ -6,9 +6,9 @@
  * or it is missing from an otherwise complete watch history.
  */
 
-import { addTo } from '../../../src/basics/lists';
+import { addTo } from '../../../src/base/helpers/lists';
 import type { Operation, WatchedChange } from '../../../src/history';
-import { countWhile } from '../../../src/basics/countWhile';
+import { countWhile } from '../../../src/base/helpers/countWhile';
 import { opName } from '../rule';
 import type { RuleInput } from '../subject';
 import { eventsOf } from '../watchExpectations';

@@ -1,6 +1,6 @@
 /** Messages and counterexamples shared by the defect detectors. */
 
-import { shortened } from '../../../src/basics/words';
+import { shortened } from '../../../src/base/helpers/words';
 import type { Operation } from '../../../src/history';
 import type { FindingKind } from '../../check';
 import { blame, opName } from '../rule';

@@ -7,7 +7,7 @@
  */
 
 import type { Operation } from '../../../src/history';
-import { countWhile } from '../../../src/basics/countWhile';
+import { countWhile } from '../../../src/base/helpers/countWhile';
 import { isLinearizable } from '../revisions';
 import type { RuleInput } from '../subject';
 import { missingFromFinalReads } from './finalReads';

@@ -3,7 +3,7 @@
  * values, so a value identifies its write even if that write's header is wrong.
  */
 
-import { addTo } from '../../../src/basics/lists';
+import { addTo } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import type { RuleInput } from '../subject';
 import { attemptsOf, viewsOf, type WriteAttempt, type ReadView } from './observations';

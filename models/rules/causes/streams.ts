@@ -1,6 +1,6 @@
 /** Explains failures by removing known watch, lease and lock defects, then checking again. */
 
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import type {
   Operation,
   PutInput,

@@ -2,8 +2,8 @@
  * Proves from values and real time alone that a write is gone. The detectors find losses by their
  * revisions, which may be the very thing that a store gets wrong, so each claim must pass here too.
  */
-import { countWhile } from '../../../src/basics/countWhile';
-import { groupBy } from '../../../src/basics/lists';
+import { countWhile } from '../../../src/base/helpers/countWhile';
+import { groupBy } from '../../../src/base/helpers/lists';
 import { covers, type Operation } from '../../../src/history';
 import { getOrInsert } from '../../lookups';
 import { precedes } from '../rule';

@@ -1,5 +1,5 @@
 /** Proves that a read was stale, ignored its revision, or returned an unwritten value. */
-import { countWhile } from '../../../src/basics/countWhile';
+import { countWhile } from '../../../src/base/helpers/countWhile';
 import { requestedRevisionOf, type Operation } from '../../../src/history';
 import type { FindingKind } from '../../check';
 import { findingKinds } from '../../findingKinds';

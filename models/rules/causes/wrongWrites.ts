@@ -1,5 +1,5 @@
 /** Proves that a write did not take effect exactly once, at one revision. */
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import type { Operation, TxnInput } from '../../../src/history';
 import { findingKinds } from '../../findingKinds';
 import { blame, indeterminate, opName } from '../rule';

@@ -2,7 +2,7 @@
  * Checks the compaction protocol of Kubernetes: compactors race to increment the version of one
  * key, and the winner compacts. Reads below that revision must be rejected or fully correct.
  */
-import { firstResult } from '../../../src/basics/lists';
+import { firstResult } from '../../../src/base/helpers/lists';
 import type {
   History,
   Operation,

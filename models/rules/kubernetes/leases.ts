@@ -5,7 +5,7 @@
  * is two TTLs plus a tolerance, counted from the last fault.
  */
 
-import { firstResult, groupBy } from '../../../src/basics/lists';
+import { firstResult, groupBy } from '../../../src/base/helpers/lists';
 import type { LeaseGrantOutput, Operation, WatchLog } from '../../../src/history';
 import { CLOCK_DRIFT } from '../../etcd/lease';
 import { lifetimeMsMax, NANOSECONDS_PER_MS } from '../leases';

@@ -5,7 +5,7 @@
  * known changes only, so an object may be missing wherever an unobserved deletion is possible:
  * through an indeterminate write or a lease expiry.
  */
-import { addTo } from '../../../src/basics/lists';
+import { addTo } from '../../../src/base/helpers/lists';
 import type { Operation, WatchEvent, WatchLog } from '../../../src/history';
 import { ExistingKeys } from '../../etcd/sortedKeys';
 import { getOrInsert } from '../../lookups';

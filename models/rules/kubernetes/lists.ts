@@ -1,6 +1,6 @@
 /** Checks that each page of a list is a snapshot, and that its pages contain each object once. */
 
-import { groupBy } from '../../../src/basics/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import { blame, checkEach, defineRule, ruleResult, type RuleResult, type Violation } from '../rule';
 import { contradicts, describeLedgerChange, type LedgerChange, type ObjectLedger } from './ledger';

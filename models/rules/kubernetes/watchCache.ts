@@ -7,7 +7,7 @@
  * the previous value, which Kubernetes needs as the object of a deletion.
  */
 
-import { groupBy, sum } from '../../../src/basics/lists';
+import { groupBy, sum } from '../../../src/base/helpers/lists';
 import {
   covers,
   type Operation,

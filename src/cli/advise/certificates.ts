@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { connect, type DetailedPeerCertificate } from 'node:tls';
 import type { Certificate } from '../../advice';
-import { bareHost } from '../../basics/hosts';
+import { bareHost } from '../../base/helpers/hosts';
 import { metricsUrl, type TlsOptions } from '../../client';
 
 const HANDSHAKE_LIMIT_MS = 5_000;

@@ -17,7 +17,7 @@ import {
   type WriteSummary,
 } from '../../advice';
 import type { KeyValue } from '../../api';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 import { FROM_KEY, toWire, type EtcdClient } from '../../client';
 import { expectedMsOf, ReadError, ThrottledReader } from './throttledReader';
 import { RECENT_REVISIONS_MAX } from './searchGate';

@@ -8,7 +8,7 @@ import {
   type RunReport,
 } from '../../../reports';
 import { sharedAdvice, type StoreAdvice } from '../../advice';
-import { escapeChat } from '../../basics/escapes';
+import { escapeChat } from '../../base/helpers/escapes';
 import { metricsOf, type Gauge, type Notification } from '../notify';
 
 function runOf(verdict: AdviceVerdict, startedAt: Date): RunReport {

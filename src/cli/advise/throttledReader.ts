@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { KVService, type RangeRequest, type RangeResponse } from '../../api';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 import { toWire, type EtcdClient } from '../../client';
 
 // Estimates how much of a member's time a read took. Its latency overstates that whenever this

@@ -8,14 +8,14 @@ import {
   type RegisteredModel,
 } from '../../../models';
 import type * as CheckPage from '../../../reports/checkPage';
-import { writeAtomically } from '../../../reports/writeAtomically';
-import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
-import { describeInternalError } from '../../basics/internalError';
-import { counted, listed } from '../../basics/words';
-import { columnsOf, fitLines } from '../../basics/wrap';
+import { writeAtomically } from '../../base/runtime/writeAtomically';
+import { escapeTerminal, escapeTerminalLines } from '../../base/helpers/escapes';
+import { describeInternalError } from '../../base/helpers/internalError';
+import { counted, listed } from '../../base/helpers/words';
+import { columnsOf, fitLines } from '../../base/helpers/wrap';
 import { HistoryError, type History } from '../../history';
-import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
-import { ProgressLine, type ProgressStream } from '../../runtime/command/progress';
+import { exitCodes, exitCodeOf } from '../../base/runtime/command/exitCodes';
+import { ProgressLine, type ProgressStream } from '../../base/runtime/command/progress';
 import { CheckMonitor } from './checkMonitor';
 import { extentOf, type Extent } from './clientFiles';
 import { convert, conversionLosses, writableFormatNamed } from './convert';
@@ -35,7 +35,7 @@ import { notesOn, readAs } from './notes';
 import { requireOneReading } from './otherReadings';
 import { readHistoryFile, readJoinedFiles } from './readFiles';
 import type { CheckFlags, ResolvedOptions } from './resolveOptions';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 
 /** Aligns details with the file name that follows a verdict. */
 const INDENT = '         ';

@@ -5,8 +5,8 @@
  * other time it terminates the process immediately, as by default.
  */
 import type { CheckProgress } from '../../threads/checkInThreads';
-import { onInterrupt, type Interrupt } from '../../runtime/command/interrupt';
-import type { ProgressLine } from '../../runtime/command/progress';
+import { onInterrupt, type Interrupt } from '../../base/runtime/command/interrupt';
+import type { ProgressLine } from '../../base/runtime/command/progress';
 
 export class CheckMonitor {
   private readonly controller = new AbortController();

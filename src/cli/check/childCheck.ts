@@ -8,10 +8,10 @@
 import { fork } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import { sum } from '../../basics/lists';
-import { MIB } from '../../basics/sizes';
-import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
-import { heapUse } from '../../runtime/heapUse';
+import { sum } from '../../base/helpers/lists';
+import { MIB } from '../../base/helpers/sizes';
+import { exitCodes, exitCodeOf } from '../../base/runtime/command/exitCodes';
+import { heapUse } from '../../base/runtime/heapUse';
 import {
   inputName,
   printOutOfMemory,

@@ -1,6 +1,6 @@
 /** The child process of `checkInChild`: checks one input, and sends the result to its parent. */
 
-import { watchOutput } from '../../runtime/command/brokenPipe';
+import { watchOutput } from '../../base/runtime/command/brokenPipe';
 import { checkInput, processIo } from './checkInput';
 import type { ChildMessage, ChildTask } from './childCheck';
 import { resolveOptions } from './resolveOptions';

@@ -1,6 +1,6 @@
 /** Recognizes files that each hold one client's part of a run, which prove little on their own. */
 
-import { listed } from '../../basics/words';
+import { listed } from '../../base/helpers/words';
 import type { History } from '../../history';
 
 /** What is needed of a history to compare it with others after it has been freed. */

@@ -3,7 +3,7 @@
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { modelFor } from '../../../models';
-import { rewriteText } from '../../../reports/writeAtomically';
+import { rewriteText } from '../../base/runtime/writeAtomically';
 import {
   missingInEtcdReport,
   writableFormats,

@@ -11,7 +11,7 @@ import {
   rejectBinary,
   UndecodableText,
   type Encoding,
-} from '../../runtime/textFile';
+} from '../../base/runtime/textFile';
 
 const HEAD_BYTES = 512;
 

@@ -9,7 +9,7 @@ import type {
 } from '../../../models';
 import { contradictionLines, contradictionOf } from '../../../reports/contradictions';
 import { timeScaleOf } from '../../../reports/clock';
-import { plural } from '../../basics/words';
+import { plural } from '../../base/helpers/words';
 import type { History } from '../../history';
 
 const PARTS_SHOWN_MAX = 3;

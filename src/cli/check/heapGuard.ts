@@ -1,9 +1,9 @@
 /** Stops reading a history before the heap is full and V8 aborts with a cryptic error. */
 
 import { HistoryError } from '../../history';
-import { collectGarbage } from '../../runtime/collectGarbage';
-import { heapUse } from '../../runtime/heapUse';
-import { MIB } from '../../basics/sizes';
+import { collectGarbage } from '../../base/runtime/collectGarbage';
+import { heapUse } from '../../base/runtime/heapUse';
+import { MIB } from '../../base/helpers/sizes';
 
 /** The share of the heap that reading may fill; the rest is for checking the operations. */
 const READ_SHARE = 0.75;

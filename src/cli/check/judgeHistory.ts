@@ -10,7 +10,7 @@ import {
   type SearchRequest,
   type Verdict,
 } from '../../../models';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 import { processDefaults } from '../../processDefaults';
 import type { History } from '../../history';
 import { checkInThreads } from '../../threads/checkInThreads';
@@ -20,7 +20,7 @@ import {
   mapAliasesToAnyModel,
   suggestModelByAliases,
 } from '../../../models/judge/aliases';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 
 export interface CheckLimits {
   readonly budgetMs?: number;

@@ -1,8 +1,8 @@
 /** Tests the resource limits of `crucible check`, and its progress line. */
-import { ProgressLine } from '../../runtime/command/progress';
+import { ProgressLine } from '../../base/runtime/command/progress';
 import { parsed, rejection } from '../testing/parseWords';
 import { CheckMonitor, progressText } from './checkMonitor';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 
 describe('the resource limits of crucible check', () => {
   test.each([

@@ -6,7 +6,7 @@ import {
   type RegisteredModel,
 } from '../../../models';
 import { timeScaleOf } from '../../../reports/clock';
-import { shortened } from '../../basics/words';
+import { shortened } from '../../base/helpers/words';
 import {
   formatValue,
   hiddenStructureIn,

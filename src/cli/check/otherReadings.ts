@@ -7,8 +7,8 @@
 
 import { modelNamed, type Judgement } from '../../../models';
 import { mapAliasesForModel } from '../../../models/judge/aliases';
-import { shellWord } from '../../basics/shell';
-import { listed } from '../../basics/words';
+import { shellWord } from '../../base/helpers/shell';
+import { listed } from '../../base/helpers/words';
 import {
   inferInitialState,
   missingTextOf,
@@ -26,7 +26,7 @@ import {
   type CheckerIo,
   type CheckRequest,
 } from './judgeHistory';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import type { CheckFlags } from './resolveOptions';
 
 /** Another way to read a history, with the option that rules it out. */

@@ -20,8 +20,8 @@ import {
 import { decodeText } from './decodeText';
 import { HeapGuard } from './heapGuard';
 import { changesInLogs } from './memberLogs';
-import { UndecodableText } from '../../runtime/textFile';
-import { UsageError } from '../../runtime/command/usageError';
+import { UndecodableText } from '../../base/runtime/textFile';
+import { UsageError } from '../../base/runtime/command/usageError';
 import type * as ReportArchive from './reportArchive';
 
 const CHUNK_BYTES = 1 << 20;

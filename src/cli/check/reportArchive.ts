@@ -9,7 +9,7 @@ import { appendFileSync, createReadStream, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createGunzip } from 'node:zlib';
 import { GUNZIP_CHUNK_BYTES } from './decodeText';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { scratchDirectory } from '../scratchDirectory';
 
 const BLOCK_BYTES = 512;

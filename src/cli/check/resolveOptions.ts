@@ -11,8 +11,8 @@ import {
 } from '../../history';
 import { isModelFile, loadModel } from '../../threads/modelModule';
 import { writableFormatNamed } from './convert';
-import { UsageError, orUsageError } from '../../runtime/command/usageError';
-import { readText } from '../../runtime/textFile';
+import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
+import { readText } from '../../base/runtime/textFile';
 
 export interface CheckFlags {
   /** The store's initial state: a JSON value, or the path of a file that contains one. */

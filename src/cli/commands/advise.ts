@@ -12,7 +12,7 @@ import {
   type AdviceVerdict,
 } from '../../../reports';
 import { maskedResult } from '../../../reports/maskedResult';
-import { rewriteText, writeAtomically } from '../../../reports/writeAtomically';
+import { rewriteText, writeAtomically } from '../../base/runtime/writeAtomically';
 import {
   durationText,
   sharedAdvice,
@@ -20,13 +20,13 @@ import {
   type StoreAdvice,
   type SampleHistory,
 } from '../../advice';
-import { shellWord } from '../../basics/shell';
-import { GIB } from '../../basics/sizes';
-import { counted } from '../../basics/words';
-import { columnsOf } from '../../basics/wrap';
-import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
-import { startTask } from '../../runtime/command/interrupt';
-import { UsageError, orUsageError } from '../../runtime/command/usageError';
+import { shellWord } from '../../base/helpers/shell';
+import { GIB } from '../../base/helpers/sizes';
+import { counted } from '../../base/helpers/words';
+import { columnsOf } from '../../base/helpers/wrap';
+import { exitCodes, exitCodeOf } from '../../base/runtime/command/exitCodes';
+import { startTask } from '../../base/runtime/command/interrupt';
+import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
 import { StoreUnreachable } from '../advise/members';
 import { adviceNotification, unreachableNotification } from '../advise/notification';
 import { observe, type ObserveOptions } from '../advise/observe';
@@ -41,7 +41,7 @@ import { chosenTarget, endpointsFlag } from '../verify/targetChoice';
 import { endpointsIn } from '../verify/targetSpelling';
 import { htmlFlag, jsonFlag, type Flags, type OptionsOf, newCommand } from '../flags';
 import { printWarning, printJson } from '../output';
-import { withoutSecrets } from '../../runtime/secrets';
+import { withoutSecrets } from '../../base/runtime/secrets';
 
 /** The memory that etcd's documentation recommends for a member of a typical cluster. */
 const MEMORY_LIMIT_DEFAULT = 8 * GIB;

@@ -7,10 +7,10 @@
 
 import type { Command } from 'commander';
 import { registeredModels } from '../../../models';
-import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
+import { escapeTerminal, escapeTerminalLines } from '../../base/helpers/escapes';
 import { historyFormats, writableFormats } from '../../history';
-import { outputClosed } from '../../runtime/command/brokenPipe';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { outputClosed } from '../../base/runtime/command/brokenPipe';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import {
   checkInput,
   printWrapped,
@@ -24,10 +24,10 @@ import { joinNote } from '../check/clientFiles';
 import { BUDGET_MS_DEFAULT } from '../check/judgeHistory';
 import { resolveOptions, type ResolvedOptions } from '../check/resolveOptions';
 import { examples, nameList, runExitCodes } from '../help/layout';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { ModelFileError } from '../../threads/modelModule';
 import { bytesIn, duration } from '../units';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 import { anyPositive, atMost, countFromZero } from '../numbers';
 import { type Flags, newCommand, type OptionsOf } from '../flags';
 

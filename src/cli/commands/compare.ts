@@ -9,12 +9,12 @@ import {
   type MemberRuntime,
   type TargetChoice,
 } from '../../../chaos';
-import { startTask } from '../../runtime/command/interrupt';
+import { startTask } from '../../base/runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
 import { runWithReport } from '../runWithReport';
 import { positive, positiveInteger } from '../numbers';
 import { finishRun, runFlags, planOf } from '../runOutput';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { checkBinary } from '../verify/binaryCheck';
 import { withMemberOptions, memberFlags } from '../verify/memberOptions';
 import { parseTarget } from '../verify/target';

@@ -10,10 +10,10 @@ import { readSummary } from '../../fleet/worker/openResults';
 import { FleetQueues } from '../../fleet/worker/queue';
 import { requireTrusted } from '../../fleet/worker/redisTls';
 import { jobListOf, fleetFlags, workFlags } from '../workOptions';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { examples } from '../help/layout';
 import { duration } from '../units';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { type Flags, jsonFlag, newCommand, type OptionsOf } from '../flags';
 
 const stopFlags = {

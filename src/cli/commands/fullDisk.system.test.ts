@@ -1,8 +1,8 @@
 /** Simulates a full disk with a file size limit, which fails writes with EFBIG, not ENOSPC. */
 import { untilOk } from '../../reference/server/testing/memberCluster';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { ServedMember } from '../../reference/server/testing/servedMember';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 
 const PUTS_MAX = 150;
 

@@ -3,11 +3,11 @@
  * in docs/internals/reference-store.md). How close it gets depends on the allocator.
  */
 import { anonymousMiB } from '../../../chaos/stage/gauges/memorySampler';
-import { memoryEnvironment } from '../../runtime/memoryEnvironment';
+import { memoryEnvironment } from '../../base/runtime/memoryEnvironment';
 import { setTimeout as pass } from 'node:timers/promises';
 import { untilOk } from '../../reference/server/testing/memberCluster';
 import { ServedMember } from '../../reference/server/testing/servedMember';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 
 const CONCURRENCY = 8;
 /** Allowed memory after a second load, relative to the first. A leak would double the memory. */

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parse } from 'yaml';
-import { packageDirectory } from '../../runtime/packageDirectory';
+import { packageDirectory } from '../../base/runtime/packageDirectory';
 import { commands } from './registry';
 
 const TEMPLATES = join(packageDirectory(), 'docs/nightly');

@@ -1,8 +1,8 @@
 /** All commands, in the order of the help. Each command is loaded only when it is used. */
 import type { Command } from 'commander';
-import { preloadCached } from '../../runtime/command/compileCache';
+import { preloadCached } from '../../base/runtime/command/compileCache';
 import { requireMemberProcesses } from '../platform';
-import { optimizeLater } from '../../runtime/optimizeLater';
+import { optimizeLater } from '../../base/runtime/optimizeLater';
 
 export interface CommandEntry {
   readonly name: string;

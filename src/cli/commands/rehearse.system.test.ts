@@ -18,7 +18,7 @@ import { etcdProcess, findOnPath } from '../../../chaos/targets/etcdProcess';
 import { versionOf } from '../../../chaos/targets/binaryVersions';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
 import { waitFor } from '../../../chaos/waits/wait';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 
 const PROGRAM = join(__dirname, '../../../dist/src/cli/main.js');

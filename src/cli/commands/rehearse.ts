@@ -10,17 +10,17 @@ import {
   type RehearsalStep,
 } from '../../../chaos';
 import { commandLineOf } from '../../../reports';
-import { writeAtomically } from '../../../reports/writeAtomically';
+import { writeAtomically } from '../../base/runtime/writeAtomically';
 import { warnOnError } from '../notify';
-import { exitCodes, exitCodeOf } from '../../runtime/command/exitCodes';
-import { startTask } from '../../runtime/command/interrupt';
+import { exitCodes, exitCodeOf } from '../../base/runtime/command/exitCodes';
+import { startTask } from '../../base/runtime/command/interrupt';
 import { invocationOf, recordOptions } from '../invocation';
 import { drillFlags, runDrill } from '../rehearse/drill';
 import { rehearsalPage } from '../rehearse/rehearsalPage';
 import { planFields, planText, stepText, verdictOf, verdictText } from '../rehearse/rehearsalText';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { binariesOf } from '../rehearse/binaries';
-import { columnsOf, fitLines } from '../../basics/wrap';
+import { columnsOf, fitLines } from '../../base/helpers/wrap';
 import { examples, paragraph } from '../help/layout';
 import { htmlFlag, type Flags, type OptionsOf, newCommand } from '../flags';
 import { scratchDirectory } from '../scratchDirectory';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeReports, type RunReport } from '../../../reports';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { reportCommand } from './report';
 
 const report: RunReport = {

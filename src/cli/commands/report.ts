@@ -18,13 +18,13 @@ import { withoutFixed } from '../../../reports/storedPlans';
 import { notify, chatFlags } from '../notify';
 import { accept, markKnown, knownFlags, type KnownFile } from '../knownOptions';
 import { renderText, rowsFlags } from '../runOutput';
-import { UsageError } from '../../runtime/command/usageError';
-import { shellWord } from '../../basics/shell';
-import { columnsOf, fitLines } from '../../basics/wrap';
+import { UsageError } from '../../base/runtime/command/usageError';
+import { shellWord } from '../../base/helpers/shell';
+import { columnsOf, fitLines } from '../../base/helpers/wrap';
 import { examples } from '../help/layout';
 import { Mistake } from '../usage/mistake';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
-import { exitCodeOf } from '../../runtime/command/exitCodes';
+import { exitCodeOf } from '../../base/runtime/command/exitCodes';
 
 const flags = {
   ...chatFlags,

@@ -1,11 +1,11 @@
 /** `crucible restore`: creates a member's data directory, like `etcdctl snapshot restore`. */
 import type { Command } from 'commander';
-import { counted } from '../../basics/words';
+import { counted } from '../../base/helpers/words';
 import { CorruptData } from '../../reference/kv';
 import { parseCluster } from '../../reference/server/config/clusterConfig';
 import { Logger } from '../../reference/server/config/logger';
 import { restoreMember } from '../../reference/server/assembly/restoring';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { examples } from '../help/layout';
 import { type Flags, newCommand, type OptionsOf } from '../flags';
 

@@ -7,7 +7,7 @@ import { freePorts } from '../../../chaos/targets/freePorts';
 import { ClusterService, MaintenanceService } from '../../api';
 import { EtcdClient } from '../../client';
 import { untilOk } from '../../reference/server/testing/memberCluster';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 
 const PROGRAM = join(__dirname, '../../../dist/src/cli/main.js');
 

@@ -5,9 +5,9 @@
  */
 import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
 import { type Command, InvalidArgumentError } from 'commander';
-import { paceCollector } from '../../runtime/collectorPace';
-import { inlineLess } from '../../runtime/inlining';
-import { optimizeLater } from '../../runtime/optimizeLater';
+import { paceCollector } from '../../base/runtime/collectorPace';
+import { inlineLess } from '../../base/runtime/inlining';
+import { optimizeLater } from '../../base/runtime/optimizeLater';
 import { resolveDriverOptions } from '../../reference/member/driverOptions';
 import { parseAutoCompaction } from '../../reference/server/maintenance/autoCompactor';
 import { ConfigError, parseCluster, parseUrls } from '../../reference/server/config/clusterConfig';
@@ -27,12 +27,12 @@ import {
   positiveSize,
   size,
 } from '../etcdFlags';
-import { saveCompileCache } from '../../runtime/command/compileCache';
-import { exitCodes } from '../../runtime/command/exitCodes';
-import { outputClosed } from '../../runtime/command/brokenPipe';
+import { saveCompileCache } from '../../base/runtime/command/compileCache';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
+import { outputClosed } from '../../base/runtime/command/brokenPipe';
 import { securityFlags, tlsOf } from '../serveSecurity';
-import { orUsageError } from '../../runtime/command/usageError';
-import { MIB } from '../../basics/sizes';
+import { orUsageError } from '../../base/runtime/command/usageError';
+import { MIB } from '../../base/helpers/sizes';
 import { examples, paragraph } from '../help/layout';
 import { defaultSize } from '../units';
 import { type Flags, type OptionsOf, newCommand } from '../flags';

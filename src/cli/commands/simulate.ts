@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { allMarks, missedMarks, type SimPlan } from '../../simulator';
 import { searchScope } from '../../simulator/smallScope/searchScope';
-import { exitCodes } from '../../runtime/command/exitCodes';
-import { startTask, type Task } from '../../runtime/command/interrupt';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
+import { startTask, type Task } from '../../base/runtime/command/interrupt';
 import { positive, positiveInteger } from '../numbers';
 import { describeFailure, minimize, saveFailure } from '../../simulator/sweep/failure';
 import {
@@ -19,11 +19,11 @@ import {
   type SeedRecord,
   type SweepSummary,
 } from '../../simulator/sweep/runSeeds';
-import { columnsOf, copyable } from '../../basics/wrap';
-import { shellWord } from '../../basics/shell';
-import { counted } from '../../basics/words';
+import { columnsOf, copyable } from '../../base/helpers/wrap';
+import { shellWord } from '../../base/helpers/shell';
+import { counted } from '../../base/helpers/words';
 import { examples, runExitCodes } from '../help/layout';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { simulateNode, nodeFlags, SEEDS_DEFAULT } from './simulateNode';
 import { steerFlag, type Flags, type OptionsOf, newCommand } from '../flags';
 import { printJson, printText } from '../output';

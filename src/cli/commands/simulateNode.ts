@@ -1,10 +1,10 @@
 /** `crucible simulate --node`: runs the property test of a Go node, and saves its failure. */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { escapeTerminalLines } from '../../basics/escapes';
-import { shellWord } from '../../basics/shell';
-import { counted } from '../../basics/words';
-import { diskModels } from '../../disk/crashState';
+import { escapeTerminalLines } from '../../base/helpers/escapes';
+import { shellWord } from '../../base/helpers/shell';
+import { counted } from '../../base/helpers/words';
+import { diskModels } from '../../base/disk/crashState';
 import {
   NoEvidence,
   PropertyFailure,
@@ -25,14 +25,14 @@ import {
 } from '../../property/go/checkGoNode';
 import { checkNames } from '../../property/go/checks';
 import { TestMistake } from '../../property/testMistake';
-import { exitCodeOf, exitCodes } from '../../runtime/command/exitCodes';
-import { startTask, type Task } from '../../runtime/command/interrupt';
-import { orUsageError, UsageError } from '../../runtime/command/usageError';
+import { exitCodeOf, exitCodes } from '../../base/runtime/command/exitCodes';
+import { startTask, type Task } from '../../base/runtime/command/interrupt';
+import { orUsageError, UsageError } from '../../base/runtime/command/usageError';
 import { positiveInteger, atMost, parseShard } from '../numbers';
 import { duration } from '../units';
 import type { Flags, OptionsOf } from '../flags';
-import { credentialsIn } from '../../basics/credentials';
-import { withoutSecrets } from '../../runtime/secrets';
+import { credentialsIn } from '../../base/helpers/credentials';
+import { withoutSecrets } from '../../base/runtime/secrets';
 import { entryOf } from '../secretOptions';
 import { sweepOnThreads, type SweepSetup } from '../goNodes/nodeSweep';
 import { prepareNode } from '../../property/go/drawnNodes';

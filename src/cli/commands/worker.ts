@@ -1,8 +1,8 @@
 /** `crucible worker`: runs short jobs until stopped, and stores results in a folder or bucket. */
 import type { Command } from 'commander';
 import { abilities, abilityOf, needsMachine } from '../../fleet/job';
-import { exitCodeOf } from '../../runtime/command/exitCodes';
-import { onInterrupt } from '../../runtime/command/interrupt';
+import { exitCodeOf } from '../../base/runtime/command/exitCodes';
+import { onInterrupt } from '../../base/runtime/command/interrupt';
 import { threadCount } from '../numbers';
 import { InstalledBuilds } from '../../fleet/worker/builds';
 import { LocalJobs } from '../../fleet/worker/jobSource';
@@ -15,7 +15,7 @@ import { parseTarget } from '../verify/target';
 import { jobListOf, fleetFlags, workFlags } from '../workOptions';
 import { WorkerDirectory } from '../../fleet/worker/workplace';
 import { nameListParser } from '../usage/names';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { examples, runExitCodes } from '../help/layout';
 import { type Flags, newCommand, type OptionsOf } from '../flags';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 
 import { workerCommand } from './worker';
-import { packageDirectory, packageVersion } from '../../runtime/packageDirectory';
+import { packageDirectory, packageVersion } from '../../base/runtime/packageDirectory';
 
 const FLEET_DOCS = join(packageDirectory(), 'docs', 'fleet');
 const read = (path: string): string => readFileSync(join(FLEET_DOCS, path), 'utf8');

@@ -1,13 +1,13 @@
 /** Runs the generated plans of a Go node on worker threads, within the limits of the command. */
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import type { Shard } from '../../basics/shard';
+import type { Shard } from '../../base/helpers/shard';
 import type { GoNodeOptions, Plan } from '../../property';
 import type { Sweep, SweptRun } from '../../property/cases';
 import type { MeasuredNode } from '../../property/go/drawnNodes';
 import { TestMistake } from '../../property/testMistake';
-import { enlargeThreadHeaps } from '../../runtime/heapRoom';
-import { resultsOnThreads } from '../../runtime/jobThreads';
+import { enlargeThreadHeaps } from '../../base/runtime/heapRoom';
+import { resultsOnThreads } from '../../base/runtime/jobThreads';
 import { without } from '../../../chaos/plans/format/shapes';
 
 export interface SweepSetup {

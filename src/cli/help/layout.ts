@@ -1,6 +1,6 @@
 /** Lays out the help of every command in 80 columns: brief for `--help`, full for `--help-all`. */
 import { Help, type Command, type HelpConfiguration, type Option } from 'commander';
-import { COLUMNS_DEFAULT, hanging, wrap } from '../../basics/wrap';
+import { COLUMNS_DEFAULT, hanging, wrap } from '../../base/helpers/wrap';
 
 /** A longer flag gets a line of its own, so that it does not squeeze all the descriptions. */
 const TERM_WIDTH_MAX = 24;

@@ -1,7 +1,7 @@
 /** Parses `--from` and `--to`. Unlike `--target`, they name only etcd binaries. */
 import { versionOf } from '../../../chaos/targets/binaryVersions';
 import { findOnPath } from '../../../chaos/targets/etcdProcess';
-import { UsageError, orUsageError } from '../../runtime/command/usageError';
+import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
 import { Mistake } from '../usage/mistake';
 import { canonicalTarget } from '../verify/targetSpelling';
 

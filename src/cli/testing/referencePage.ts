@@ -1,7 +1,7 @@
 /** Generates docs/reference/cli.md: an index of the commands, and what their help leaves out. */
 import type { Command } from 'commander';
-import { capitalized } from '../../basics/words';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { capitalized } from '../../base/helpers/words';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { code, codeList, page, table } from '../../testing/reference/markdown';
 import { commands } from '../commands/registry';
 import { buildProgram } from '../program';

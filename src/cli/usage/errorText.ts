@@ -1,9 +1,9 @@
 /** Formats a usage error: what is wrong, and the corrected command or where to find help. */
 import { CommanderError, type Command } from 'commander';
 
-import { escapeTerminalLines } from '../../basics/escapes';
-import { fitLines } from '../../basics/wrap';
-import { withoutSecrets } from '../../runtime/secrets';
+import { escapeTerminalLines } from '../../base/helpers/escapes';
+import { fitLines } from '../../base/helpers/wrap';
+import { withoutSecrets } from '../../base/runtime/secrets';
 import { splitFlag } from '../secretOptions';
 import { correctedCommands, Mistake, type Correction } from './mistake';
 import { closest } from './names';

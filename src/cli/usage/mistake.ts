@@ -3,8 +3,8 @@
  *
  * A correction is only printed, never run, so it may guess where the parser must not.
  */
-import { shellWord } from '../../basics/shell';
-import { UsageError } from '../../runtime/command/usageError';
+import { shellWord } from '../../base/helpers/shell';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { splitFlag, withoutSecret } from '../secretOptions';
 
 /** Turns the words after `crucible`, as typed, into the words that were probably meant. */

@@ -1,5 +1,5 @@
 /** Parses names on the command line, and suggests the right one for a name that is unknown. */
-import { editDistance } from '../../basics/editDistance';
+import { editDistance } from '../../base/helpers/editDistance';
 import { Mistake, replacing } from './mistake';
 
 const synonyms: ReadonlyMap<string, string> = new Map([

@@ -1,6 +1,6 @@
 /** Rejects options that conflict with `--apiserver` before anything starts. */
 import { API_SERVER_TEST_NAME, apiServerVersion, type ProfileName } from '../../../chaos';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { parseTarget } from './target';
 import type { TargetOptions } from './targetOptions';
 

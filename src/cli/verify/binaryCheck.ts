@@ -6,8 +6,8 @@ import { TargetError } from '../../../chaos/targets/target';
 import { printsEtcdVersion } from '../../../chaos/targets/binaryVersions';
 import { findBinary, findOnPath } from '../../../chaos/targets/etcdProcess';
 import { withoutUsers } from '../../../chaos/targets/makeTarget';
-import type { Task } from '../../runtime/command/interrupt';
-import { UsageError, orUsageError } from '../../runtime/command/usageError';
+import type { Task } from '../../base/runtime/command/interrupt';
+import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
 import { scratchDirectory } from '../scratchDirectory';
 
 export async function checkBinaries(

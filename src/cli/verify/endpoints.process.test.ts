@@ -7,7 +7,7 @@ import { EtcdProcess } from '../../client/testing/etcdProcess';
 import { withProgram } from '../../client/testing/withProgram';
 import { EtcdClient } from '../../client';
 import { AuthService } from '../../api';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { withAllowance } from './storeInUse';
 import { parseTarget, withAccess } from './target';
 import { FaultyStore, type StoreDefect } from '../../../chaos/testing/faultyStores/faultyStore';

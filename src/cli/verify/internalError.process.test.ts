@@ -10,7 +10,7 @@ import { catalogue } from '../../../models/rules/catalogue';
 import { overallVerdict } from '../../../reports';
 import { readHistory } from '../../history';
 import { runCheck } from '../commands/check';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { FaultyStore } from '../../../chaos/testing/faultyStores/faultyStore';
 
 let directory: string;

@@ -1,9 +1,9 @@
 /** The settings of the members that a run starts: their number, environment and command line. */
 import { InvalidArgumentError } from 'commander';
 import { isStoreVariable, readClusterFile, type TargetChoice } from '../../../chaos';
-import { listed } from '../../basics/words';
-import { UsageError } from '../../runtime/command/usageError';
-import { noteInheritedCredentials, noteVariables } from '../../runtime/secrets';
+import { listed } from '../../base/helpers/words';
+import { UsageError } from '../../base/runtime/command/usageError';
+import { noteInheritedCredentials, noteVariables } from '../../base/runtime/secrets';
 import { runtimeFlag, type Flags, type OptionsOf } from '../flags';
 import { entryOf } from '../secretOptions';
 

@@ -9,7 +9,7 @@ import {
 import { positive } from '../numbers';
 import { nameList, onRequest } from '../help/layout';
 import { nameListParser } from '../usage/names';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import type { Flags, OptionsOf } from '../flags';
 
 /** Default requests per second on a live cluster: a small fraction of what etcd can serve. */

@@ -11,7 +11,7 @@ import {
 } from '../../../chaos';
 import { readClientTls } from '../../../chaos/targets/clusterFile/clientTls';
 import { requireMemberProcesses } from '../platform';
-import { UsageError, orUsageError } from '../../runtime/command/usageError';
+import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
 import { canonicalTarget, endpointsIn } from './targetSpelling';
 import type { Flags, OptionsOf } from '../flags';
 

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 
 import { profileNames, type TargetChoice } from '../../../chaos';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { withEtcdFlags, withMemberOptions, parseEtcdFlags, memberFlags } from './memberOptions';
 import { withAllowance, allowanceFlags } from './storeInUse';
 import { parseTarget, withAccess, accessFlags } from './target';

@@ -7,7 +7,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { packageDirectory } from '../../runtime/packageDirectory';
+import { packageDirectory } from '../../base/runtime/packageDirectory';
 import { closest } from '../usage/names';
 import { Mistake, replacing } from '../usage/mistake';
 

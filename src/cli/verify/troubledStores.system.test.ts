@@ -6,8 +6,8 @@ import { join } from 'node:path';
 
 import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 import type { ApiTable, RunReport } from '../../../reports';
-import { exitCodes } from '../../runtime/command/exitCodes';
-import { packageDirectory } from '../../runtime/packageDirectory';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
+import { packageDirectory } from '../../base/runtime/packageDirectory';
 
 const MAIN = join(packageDirectory(), 'dist', 'src', 'cli', 'main.js');
 const MEMBER = join(packageDirectory(), 'chaos', 'testing', 'faultyStores', 'troubledMember.cjs');

@@ -4,10 +4,10 @@
  */
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { runProgramSync } from '../../runtime/runProgram';
+import { runProgramSync } from '../../base/runtime/runProgram';
 import type { Job } from '../job';
-import { UsageError } from '../../runtime/command/usageError';
-import { packageDirectory, packageVersion } from '../../runtime/packageDirectory';
+import { UsageError } from '../../base/runtime/command/usageError';
+import { packageDirectory, packageVersion } from '../../base/runtime/packageDirectory';
 import { crucibleCommand } from './runCommand';
 
 export interface Builds {

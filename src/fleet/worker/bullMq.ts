@@ -1,6 +1,6 @@
 /** Types and lazy loading for BullMQ, so that everything compiles without the optional package. */
 import type { QueuedJob } from '../order';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 
 /** A job in Redis. */
 export interface QueueEntry {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { bisect, type BuildResult } from '../bisection';
 import type { Job } from '../job';
 import { type FoundFailure, parseLine } from '../record';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import type { Builds } from './builds';
 import { runCommand, type CommandResult } from './runCommand';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { buildSync } from 'esbuild';
-import { packageDirectory } from '../../runtime/packageDirectory';
+import { packageDirectory } from '../../base/runtime/packageDirectory';
 import { FleetQueues } from './queue';
 import { ResultsFolder } from './resultsFolder';
 import { FAKE_INVARIANT } from './testing/quickBuilds';

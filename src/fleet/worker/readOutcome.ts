@@ -11,10 +11,10 @@ import type { RootCause } from '../../../reports/diagnosis/diagnose';
 import { namesOf } from '../../../reports/knownFailures';
 import type { Job } from '../job';
 import { type FoundFailure, type JobRecord, type Measures, parseLine } from '../record';
-import { exitCodes } from '../../runtime/command/exitCodes';
+import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { loadFailure } from '../../simulator/sweep/failure';
 import type { CommandResult } from './runCommand';
-import { groupBy } from '../../basics/lists';
+import { groupBy } from '../../base/helpers/lists';
 import { peakMemoryMiB } from '../../../reports/runReport';
 
 export type JobOutcome = Pick<

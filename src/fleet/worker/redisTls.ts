@@ -6,8 +6,8 @@ import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { connect } from 'node:tls';
 
-import { bareHost } from '../../basics/hosts';
-import { UsageError } from '../../runtime/command/usageError';
+import { bareHost } from '../../base/helpers/hosts';
+import { UsageError } from '../../base/runtime/command/usageError';
 
 const CONNECT_LIMIT_MS = 10_000;
 

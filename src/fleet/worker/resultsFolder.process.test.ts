@@ -8,7 +8,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { packageDirectory } from '../../runtime/packageDirectory';
+import { packageDirectory } from '../../base/runtime/packageDirectory';
 import type { JobRecord } from '../record';
 import { ResultsFolder } from './resultsFolder';
 import { WorkerDirectory } from './workplace';

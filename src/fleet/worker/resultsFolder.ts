@@ -18,9 +18,9 @@ import {
 } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseKnownFailures } from '../../../reports';
-import { makeDirectories } from '../../runtime/makeDirectories';
+import { makeDirectories } from '../../base/runtime/makeDirectories';
 import { KNOWN_BYTES_MAX } from '../../../reports/knownLines';
-import { readText } from '../../runtime/textFile';
+import { readText } from '../../base/runtime/textFile';
 import { atomFeed } from '../feed';
 import { groupFailures, type FailureGroup } from '../failures';
 import { fileNameOf } from '../job';
@@ -28,8 +28,8 @@ import { markKnownGroups } from '../knownGroups';
 import { fleetPage } from '../page';
 import { JobRecords, parseRecords, type FoundFailure, type JobRecord } from '../record';
 import { summarizeFleet, type Summary, type WorkerState } from '../summary';
-import { orUsageError } from '../../runtime/command/usageError';
-import { writeAtomically } from '../../../reports/writeAtomically';
+import { orUsageError } from '../../base/runtime/command/usageError';
+import { writeAtomically } from '../../base/runtime/writeAtomically';
 
 /** Most failed runs to store for each check, since further ones add no information. */
 const RUNS_PER_CHECK_MAX = 3;

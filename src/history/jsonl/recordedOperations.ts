@@ -6,7 +6,7 @@
  * on, all are buffered, because field roles are inferred from the whole file.
  */
 
-import { counted } from '../../basics/words';
+import { counted } from '../../base/helpers/words';
 import { hiddenStructureIn } from '../foreign/custom/fit';
 import { isNote } from '../foreign/custom/containers';
 import { withoutEnumTag } from '../foreign/custom/flattenRecords';

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 
 import { register } from '../../../models';
-import { counted } from '../../basics/words';
+import { counted } from '../../base/helpers/words';
 import type { PropertyUnderTest } from '../cases';
 import { LEADER_CHANGE_MARK } from '../clusterEvents';
 import type { Reached } from '../evidence';

@@ -1,6 +1,6 @@
 /** A cluster of Go processes that exchange Maelstrom messages over the simulated network. */
 
-import type { DiskModel } from '../../disk/crashState';
+import type { DiskModel } from '../../base/disk/crashState';
 import { startMembers } from '../inProcess';
 import type { RunView } from '../invariants';
 import type { Member } from '../members';

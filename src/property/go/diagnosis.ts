@@ -1,7 +1,7 @@
 /** Describes the nodes after a failure: their last errors, and where their goroutines wait. */
 
-import { groupBy } from '../../basics/lists';
-import { counted, shortened } from '../../basics/words';
+import { groupBy } from '../../base/helpers/lists';
+import { counted, shortened } from '../../base/helpers/words';
 import type { GoCluster } from './cluster';
 
 const FRAMES_MAX = 4;

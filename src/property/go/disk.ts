@@ -1,6 +1,6 @@
 /** The disk of a Go node. It outlives the node's processes, and a crash leaves a crash state. */
 
-import { ChangeLog, type FileBefore } from '../../disk/changeLog';
+import { ChangeLog, type FileBefore } from '../../base/disk/changeLog';
 import {
   decide,
   describeUnits,
@@ -8,10 +8,10 @@ import {
   zeroPage,
   type Edit,
   type Page,
-} from '../../disk/changes';
-import { drawLosses, type DiskModel, type Random } from '../../disk/crashState';
-import { undoData, type FileToUndo } from '../../disk/undoData';
-import { groupBy } from '../../basics/lists';
+} from '../../base/disk/changes';
+import { drawLosses, type DiskModel, type Random } from '../../base/disk/crashState';
+import { undoData, type FileToUndo } from '../../base/disk/undoData';
+import { groupBy } from '../../base/helpers/lists';
 
 const UNSYNCED_BYTES_MAX = 2 ** 27;
 /** The share of crashes in which only the process dies, so that the kernel keeps all data. */

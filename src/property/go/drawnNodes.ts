@@ -3,7 +3,7 @@
 import fc, { type Arbitrary } from 'fast-check';
 
 import { getOrInsert } from '../../../models/lookups';
-import { diskModels } from '../../disk/crashState';
+import { diskModels } from '../../base/disk/crashState';
 import { fixedOf, isArbitrary } from '../arbitrary';
 import { clustersOf, clusterText, drawnFieldsOf, simplestOf } from '../drawnCluster';
 import { USUAL_COUNT } from '../linearizable';

@@ -3,7 +3,7 @@
 import { constants } from 'node:fs';
 import { posix } from 'node:path';
 
-import type { Place } from '../../disk/changes';
+import type { Place } from '../../base/disk/changes';
 import { Inode, type Disk } from './disk';
 import type { Bytes } from './runtime';
 

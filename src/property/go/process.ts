@@ -7,7 +7,7 @@
 
 import { constants } from 'node:fs';
 
-import { shortened } from '../../basics/words';
+import { shortened } from '../../base/helpers/words';
 import type { Member } from '../members';
 import type { Self } from '../memberViews';
 import type { StoreEnvironment } from '../storeEnvironment';

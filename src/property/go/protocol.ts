@@ -1,6 +1,6 @@
 /** Maelstrom's `lin-kv` protocol, and the optional reports of a node about its Raft state. */
 
-import { shortened } from '../../basics/words';
+import { shortened } from '../../base/helpers/words';
 import type { RaftState } from '../raftInvariants';
 import type { RaftPromise } from '../raftPromises';
 import { TestMistake } from '../testMistake';

@@ -6,7 +6,7 @@
  * input throws `CorruptData` in linear time and memory. Encoder and decoder limit txn nesting.
  */
 
-import type { Handles } from '../../basics/handles';
+import type { Handles } from '../../base/helpers/handles';
 import { allNamesOf } from '../bytes/allNamesOf';
 import type { NodeId } from '../raft/types';
 import { ByteReader, CorruptData } from '../bytes/byteReader';

@@ -1,6 +1,6 @@
 import { NewestCache } from './newestCache';
 import type { StoredVersion } from './versions';
-import { KIB } from '../../basics/sizes';
+import { KIB } from '../../base/helpers/sizes';
 
 const KEY_COUNT = 100_000;
 

@@ -4,7 +4,7 @@
  * All reads go through a `VersionSource`, so a transaction can overlay its own writes on the store.
  */
 
-import type { Handles } from '../../basics/handles';
+import type { Handles } from '../../base/helpers/handles';
 import { compareBytes, noBytes } from '../bytes/byteStrings';
 import {
   decodePutRecord,

@@ -7,7 +7,7 @@
  * queued work may overlap an installed snapshot.
  */
 import type { ApplyWork, Entry, Message } from '../raft/types';
-import type { Runtime } from '../../runtime/runtime';
+import type { Runtime } from '../../base/runtime/runtime';
 
 export interface ApplyLaneHandlers {
   readonly apply: (entry: Entry) => void;

@@ -9,7 +9,7 @@
 import type { Command, MembershipChange, StateMachine } from '../kv';
 import { RaftNode } from '../raft';
 import type { ConfState, Entry, Message, NodeId, PersistWork, Ready, Term } from '../raft/types';
-import type { Runtime, Timer } from '../../runtime/runtime';
+import type { Runtime, Timer } from '../../base/runtime/runtime';
 import type { LogStore } from '../storage/logStore';
 import type { PeerMessage, Transport } from '../transport/transport';
 import { ApplyLane } from './applyLane';

@@ -1,8 +1,8 @@
 /** The tuning options of a member, with their defaults. */
 import type { Index, LogReader, NodeId } from '../raft/types';
 import type { RaftOptions } from '../raft/options';
-import type { Runtime } from '../../runtime/runtime';
-import { MIB } from '../../basics/sizes';
+import type { Runtime } from '../../base/runtime/runtime';
+import { MIB } from '../../base/helpers/sizes';
 
 export interface DriverOptions {
   readonly id: NodeId;

@@ -1,5 +1,5 @@
 /** The dependencies, hooks and status types of the Driver, which runs one member. */
-import type { Runtime } from '../../runtime/runtime';
+import type { Runtime } from '../../base/runtime/runtime';
 import type { Applied, ClusterState, StateMachine } from '../kv';
 import type { Entry, NodeId, SoftState } from '../raft/types';
 import type { LogStore } from '../storage/logStore';

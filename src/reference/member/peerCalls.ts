@@ -4,7 +4,7 @@
  * Calls may be lost, so each has a deadline. They must be idempotent, and their number is bounded.
  */
 import type { NodeId } from '../raft/types';
-import type { Runtime } from '../../runtime/runtime';
+import type { Runtime } from '../../base/runtime/runtime';
 import type { PeerResponse, PeerCall } from '../transport/transport';
 import { randomSequenceStart } from './proposals';
 import { Waiters } from './waiters';

@@ -7,7 +7,7 @@
  */
 import { encodeCommand, type Applied, type Command } from '../kv';
 import type { NodeId, Term } from '../raft/types';
-import type { Runtime } from '../../runtime/runtime';
+import type { Runtime } from '../../base/runtime/runtime';
 import type { ResolvedDriverOptions } from './driverOptions';
 import { NotServed } from './notServed';
 import { Waiters } from './waiters';

@@ -7,7 +7,7 @@
  * from before a restart, with an old index, cannot confirm a new read.
  */
 import type { Index, ReadState } from '../raft/types';
-import type { Runtime } from '../../runtime/runtime';
+import type { Runtime } from '../../base/runtime/runtime';
 import type { ResolvedDriverOptions } from './driverOptions';
 import { NotServed } from './notServed';
 import { randomSequenceStart } from './proposals';

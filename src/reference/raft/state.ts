@@ -25,7 +25,7 @@ import { Outbox } from './outbox';
 import { ReadQueue } from './readQueue';
 import type { RaftTracer } from './trace';
 import { Tracker } from './tracker';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 
 /** Bytes of entries per read when the log is scanned at startup. */
 const SCAN_BYTES = MIB;

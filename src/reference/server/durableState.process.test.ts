@@ -1,7 +1,7 @@
 /** Tests crash recovery, log compaction and snapshots for members with an on-disk state. */
 import { DurableMembers } from './testing/durableMembers';
 import type { DriverCluster } from './testing/driverCluster';
-import { KIB } from '../../basics/sizes';
+import { KIB } from '../../base/helpers/sizes';
 
 const value = (i: number, bytes = 10 * KIB) => new Uint8Array(bytes).fill(i);
 

@@ -4,7 +4,7 @@
  */
 import type { RequestOp } from '../kv';
 import { DurableMembers, FLUSH_BYTES } from './testing/durableMembers';
-import { KIB } from '../../basics/sizes';
+import { KIB } from '../../base/helpers/sizes';
 
 const CACHE_BYTES = 64 * KIB;
 const TOTAL_BYTES = 512 * KIB;

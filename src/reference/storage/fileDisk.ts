@@ -6,7 +6,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { crc32 } from 'node:zlib';
-import { makeDirectories } from '../../runtime/makeDirectories';
+import { makeDirectories } from '../../base/runtime/makeDirectories';
 import { DiskError, type Disk, type DiskFile, type SyncDone } from './disk';
 
 /** Maximum number of buffers in one vectored write (IOV_MAX). */

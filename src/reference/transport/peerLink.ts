@@ -7,8 +7,8 @@
  *   waiting -> dialling -> greeting -> ready -> (broken) waiting ...            any -> closed
  */
 import type { NodeId } from '../raft/types';
-import { Distribution, exponentialBounds } from '../../runtime/distribution';
-import type { Runtime, Timer } from '../../runtime/runtime';
+import { Distribution, exponentialBounds } from '../../base/runtime/distribution';
+import type { Runtime, Timer } from '../../base/runtime/runtime';
 import type { Checksum } from '../storage/crc32';
 import { bytesOf, encodeFrame, peerMessageBytes } from './codec';
 import { FRAME_HEADER_BYTES, FrameParser, frameHeader, pingFrame } from './frames';

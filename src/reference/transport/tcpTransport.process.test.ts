@@ -1,6 +1,6 @@
 /** Tests the transport over loopback sockets. Tests wait for events instead of sleeping. */
-import { NodeRuntime } from '../../runtime/nodeRuntime';
-import type { Timer } from '../../runtime/runtime';
+import { NodeRuntime } from '../../base/runtime/nodeRuntime';
+import type { Timer } from '../../base/runtime/runtime';
 import { encodePeerMessage } from './codec';
 import { frameHeader } from './frames';
 import { encodeHello } from './handshake';

@@ -12,8 +12,8 @@ import type { Server, Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
 import { CorruptData } from '../bytes/byteReader';
 import type { NodeId } from '../raft/types';
-import type { Distribution } from '../../runtime/distribution';
-import type { Runtime } from '../../runtime/runtime';
+import type { Distribution } from '../../base/runtime/distribution';
+import type { Runtime } from '../../base/runtime/runtime';
 import { decodePeerMessage } from './codec';
 import { FrameParser, frameHeader, pingFrame } from './frames';
 import {
@@ -35,7 +35,7 @@ import {
 } from './peerLink';
 import { tcpSockets, type PeerSockets, type PeerTls } from './peerSockets';
 import type { PeerMessage, Transport } from './transport';
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 
 export type { PeerAddress };
 

@@ -2,7 +2,7 @@
  * Converts history requests (src/history/etcd.ts) to state machine commands, and results back,
  * without a network. In strings, each character is one byte; non-ASCII bytes are lone surrogates.
  */
-import type { Handles } from '../../basics/handles';
+import type { Handles } from '../../base/helpers/handles';
 import type {
   Compare,
   EtcdKeyValue,

@@ -4,7 +4,7 @@
  * crashing. Clock drift affects both `nowMs` and timers. The wall clock may also jump, so no
  * decision may depend on it.
  */
-import type { Runtime, Timer } from '../../runtime/runtime';
+import type { Runtime, Timer } from '../../base/runtime/runtime';
 import type { Prng } from '../plan/prng';
 import type { EventHandler, EventId, Scheduler } from './scheduler';
 

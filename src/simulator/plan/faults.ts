@@ -2,7 +2,7 @@
  * Faults as data. Each fault includes its own end, so removing one never leaves another half done.
  * Targets such as 'leader' are resolved on injection, so they stay meaningful after shrinking.
  */
-import { counted } from '../../basics/words';
+import { counted } from '../../base/helpers/words';
 import { allNamesOf } from '../../reference/bytes/allNamesOf';
 
 /**

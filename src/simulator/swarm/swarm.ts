@@ -2,7 +2,7 @@
  * Swarm testing (Groce et al., ISSTA 2012): a seed first draws *which fault kinds are off*, then
  * sizes and rates, then the schedule. Runs with fewer fault kinds explore those more deeply.
  */
-import { MIB } from '../../basics/sizes';
+import { MIB } from '../../base/helpers/sizes';
 import { companionPlan } from './companions';
 import { divergencePlan } from './divergencePlan';
 import { triggeredFaultsPlan, splitMembershipPlan, leaderChangePlan } from './directedPlans';

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { transformSync } from 'esbuild';
-import { packageDirectory } from '../../runtime/packageDirectory';
+import { packageDirectory } from '../../base/runtime/packageDirectory';
 import { simulate, type SimOutcome, type SimViolation } from '..';
 import { bugProbability, describeProbability } from './bugProbability';
 import { loadFailure, saveFailure } from './failure';

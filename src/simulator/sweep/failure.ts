@@ -1,7 +1,7 @@
 /** Shrinks, saves and describes failed simulations. They are saved as JSON, to be replayed. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { counted } from '../../basics/words';
+import { counted } from '../../base/helpers/words';
 import {
   describeRequests,
   describeSwarm,
@@ -14,7 +14,7 @@ import {
   type SimViolation,
 } from '..';
 import { encodeHistory } from '../../history';
-import { UsageError } from '../../runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { failurePage } from './failurePage';
 import { judgeHistory } from './judge';
 import { regressionTest } from './regressionTest';

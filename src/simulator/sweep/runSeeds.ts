@@ -4,8 +4,8 @@
  * between seeds, so that it can be interrupted and still report its results.
  */
 import { join } from 'node:path';
-import { enlargeThreadHeaps } from '../../runtime/heapRoom';
-import { resultsOnThreads } from '../../runtime/jobThreads';
+import { enlargeThreadHeaps } from '../../base/runtime/heapRoom';
+import { resultsOnThreads } from '../../base/runtime/jobThreads';
 import {
   addMarks,
   missedMarks,
@@ -16,7 +16,7 @@ import {
   type SimPlan,
   type SwarmOptions,
 } from '..';
-import type { Shard } from '../../basics/shard';
+import type { Shard } from '../../base/helpers/shard';
 import { runSeed, type SeedJob, type SeedRecord, type SeedResult } from './runSeed';
 
 export type { SeedRecord };

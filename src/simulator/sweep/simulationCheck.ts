@@ -10,7 +10,7 @@ import {
   type Counterexample,
   type Evidence,
 } from '../../../reports';
-import { counted } from '../../basics/words';
+import { counted } from '../../base/helpers/words';
 import { simulate, type SimPlan } from '..';
 import { renderRunLog, describeFailure, minimize, saveFailure } from './failure';
 import { judgeHistory } from './judge';

@@ -19,8 +19,8 @@ import { catalogue } from '../../../models/rules/catalogue';
 import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { ruleInputOf } from '../../../models/rules/subject';
 import { models, registeredModels } from '../..';
-import { groupBy, sum } from '../../basics/lists';
-import { capitalized } from '../../basics/words';
+import { groupBy, sum } from '../../base/helpers/lists';
+import { capitalized } from '../../base/helpers/words';
 import {
   declarationOf,
   descendantsOf,

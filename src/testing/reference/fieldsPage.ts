@@ -4,8 +4,8 @@ import {
   responseFields,
   type FieldCheck,
 } from '../../../chaos/plans/run/responseFields';
-import { groupBy } from '../../basics/lists';
-import { capitalized } from '../../basics/words';
+import { groupBy } from '../../base/helpers/lists';
+import { capitalized } from '../../base/helpers/words';
 import { codeList, page, table } from './markdown';
 
 type Field = readonly [name: string, check: FieldCheck];

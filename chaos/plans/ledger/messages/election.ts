@@ -1,5 +1,5 @@
 /** Steers an election: only the chosen candidates can campaign, and other traffic is dropped. */
-import { listed } from '../../../../src/basics/words';
+import { listed } from '../../../../src/base/helpers/words';
 import { resumePaused } from '../../../faults/healing';
 import type { RaftMessage } from '../../../targets/intercepted';
 import type { Testbed } from '../testbed';

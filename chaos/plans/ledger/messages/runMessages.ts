@@ -2,7 +2,7 @@
  * Runs the steps `traffic`, `diverge` and `elect`. None has to succeed: if an election has no
  * winner in time, the plan goes on, and only the checks afterwards decide.
  */
-import { counted, listed } from '../../../../src/basics/words';
+import { counted, listed } from '../../../../src/base/helpers/words';
 import { resumePaused } from '../../../faults/healing';
 import type { Random } from '../../../stage/random';
 import { faultsAtMessages } from '../../faults/shapes';

@@ -8,7 +8,7 @@ import {
   type ChildProcessWithoutNullStreams,
   type SpawnOptionsWithoutStdio,
 } from 'node:child_process';
-import { runProgram } from '../../../../src/runtime/runProgram';
+import { runProgram } from '../../../../src/base/runtime/runProgram';
 import { podInfoOf, type PodInfo, type PodObject } from './podFacts';
 import type { Sidecar } from '../control';
 

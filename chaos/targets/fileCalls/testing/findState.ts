@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 
-import { groupBy } from '../../../../src/basics/lists';
+import { groupBy } from '../../../../src/base/helpers/lists';
 import {
   decide,
   isAtRisk,
@@ -13,15 +13,15 @@ import {
   type Change,
   type DataChange,
   type Unit,
-} from '../../../../src/disk/changes';
+} from '../../../../src/base/disk/changes';
 import {
   changeOf,
   fileOf,
   lossOf,
   type CrashState,
   type Loss,
-} from '../../../../src/disk/crashState';
-import { undoData } from '../../../../src/disk/undoData';
+} from '../../../../src/base/disk/crashState';
+import { undoData } from '../../../../src/base/disk/undoData';
 import { pathOf, type OpenInode } from '../inodes';
 import type { UndoLog } from '../undoLog';
 

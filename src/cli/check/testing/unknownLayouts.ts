@@ -1,7 +1,7 @@
 /** Writes one run in layouts whose field names are in no word list, at any depth of nesting. */
 
 import fc from 'fast-check';
-import { mulberry } from '../../../basics/mulberry';
+import { mulberry } from '../../../base/helpers/mulberry';
 import type { HistoryLine } from './checkLines';
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -12,7 +12,7 @@ import {
 import { join } from 'node:path';
 import { parse } from 'yaml';
 
-import { packageDirectory } from '../../../runtime/packageDirectory';
+import { packageDirectory } from '../../../base/runtime/packageDirectory';
 
 interface WorkflowStep {
   readonly if?: string;

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
 
-import { exitCodes } from '../../../runtime/command/exitCodes';
+import { exitCodes } from '../../../base/runtime/command/exitCodes';
 import { CrucibleProcess } from './crucibleProcess';
 import type { SideEffectCheck } from './sideEffects';
 import { untilRunWrites } from './observer';

@@ -1,7 +1,7 @@
 /** Checks that a command exited as expected, without false alarms. */
 import { issueWithId } from '../../../../reports/diagnosis/upstream';
 import { affects } from '../../../../reports/diagnosis/upstreamIssue';
-import { exitCodes } from '../../../runtime/command/exitCodes';
+import { exitCodes } from '../../../base/runtime/command/exitCodes';
 import type { CliExit } from './crucibleProcess';
 import { summarizeProblems, type SideEffectCheck } from './sideEffects';
 

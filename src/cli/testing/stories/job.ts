@@ -19,7 +19,7 @@ import { nightVerdict } from '../../../../reports/nights/headline';
 import { nightsOf } from '../../../../reports/nights/nights';
 import { storedRuns } from '../../../../reports/nights/storedRuns';
 import { writeJson } from '../../../../reports/writers/json';
-import { exitCodeOf } from '../../../runtime/command/exitCodes';
+import { exitCodeOf } from '../../../base/runtime/command/exitCodes';
 import { markKnown, openKnownFile } from '../../knownOptions';
 import { earlierDefects } from '../../knownPlans';
 import type { FakeStore } from './fakeStore';

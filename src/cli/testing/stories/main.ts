@@ -6,7 +6,7 @@
  * With a count of 1, it prints the truth and the findings of each run.
  */
 import { parsePlan } from '../../../../chaos/plans/format/planFile';
-import { addTo } from '../../../basics/lists';
+import { addTo } from '../../../base/helpers/lists';
 import { outcomes, tellStory, type Outcome, type ToldRun } from './story';
 
 const EXAMPLES_MAX = 12;

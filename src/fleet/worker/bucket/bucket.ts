@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from 'node:util';
 
 import type { BucketSettings } from './bucketSettings';
 import { parseListing, elementText, type ListedObject, type ListingPage } from './listing';
-import { UsageError } from '../../../runtime/command/usageError';
+import { UsageError } from '../../../base/runtime/command/usageError';
 
 export class BucketError extends Error {
   /** `status` is the HTTP status, or 0 if there was no response. */

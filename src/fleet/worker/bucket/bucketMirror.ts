@@ -6,8 +6,8 @@
  */
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import { makeDirectories } from '../../../runtime/makeDirectories';
-import { UsageError } from '../../../runtime/command/usageError';
+import { makeDirectories } from '../../../base/runtime/makeDirectories';
+import { UsageError } from '../../../base/runtime/command/usageError';
 import { BucketError, type Bucket } from './bucket';
 import type { ListedObject } from './listing';
 

@@ -3,7 +3,7 @@
  * variables only, never from profiles or a metadata service. Errors name variables but never their
  * values, which may be secrets.
  */
-import { UsageError } from '../../../runtime/command/usageError';
+import { UsageError } from '../../../base/runtime/command/usageError';
 
 export interface BucketSettings {
   /** The bucket as `s3://BUCKET/PREFIX`, for use in messages. */

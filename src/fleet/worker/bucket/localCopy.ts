@@ -9,9 +9,9 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { makeDirectories } from '../../../runtime/makeDirectories';
+import { makeDirectories } from '../../../base/runtime/makeDirectories';
 import { fileNameOf } from '../../job';
-import { orUsageError } from '../../../runtime/command/usageError';
+import { orUsageError } from '../../../base/runtime/command/usageError';
 import { isAlive } from '../workplace';
 
 export interface LocalCopy {

@@ -1,5 +1,5 @@
 /** A fleet worker process whose jobs finish instantly: `quickWorker.ts REDIS RESULTS`. */
-import { onInterrupt } from '../../../runtime/command/interrupt';
+import { onInterrupt } from '../../../base/runtime/command/interrupt';
 import { QueuedJobs } from '../queue';
 import { ResultsFolder } from '../resultsFolder';
 import { Worker } from '../worker';

@@ -3,7 +3,7 @@
  * lines above the header are skipped. Field roles are inferred by `foreignRecords.ts`.
  */
 
-import { listed } from '../../../basics/words';
+import { listed } from '../../../base/helpers/words';
 import { damagedLine } from '../../errors';
 import { hasCommonName, parseTimeFieldName } from '../../normalize/fieldNames';
 import { canonicalName } from '../../normalize/operationNames';

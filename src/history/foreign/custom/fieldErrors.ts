@@ -1,7 +1,7 @@
 /** Explains why a file's fields cannot be inferred, and suggests a `--fields` option. */
 
-import { shellWord } from '../../../basics/shell';
-import { listed } from '../../../basics/words';
+import { shellWord } from '../../../base/helpers/shell';
+import { listed } from '../../../base/helpers/words';
 import { fieldStatsOf, type FieldStats } from './columns';
 import { timeOf } from './durations';
 import { hasCommonName, parseTimeFieldName, type FieldRole } from '../../normalize/fieldNames';

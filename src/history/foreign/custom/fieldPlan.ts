@@ -7,7 +7,7 @@
  * omit fields that an operation does not have.
  */
 
-import { groupBy } from '../../../basics/lists';
+import { groupBy } from '../../../base/helpers/lists';
 import { fieldStatsOf, type FieldStats } from './columns';
 import { durationFactor } from './durations';
 import {

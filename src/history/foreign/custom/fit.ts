@@ -3,7 +3,7 @@
  * mostly returns the latest value written to a key, whereas wrongly assigned fields rarely match.
  */
 
-import { groupBy } from '../../../basics/lists';
+import { groupBy } from '../../../base/helpers/lists';
 import { isMetadataField } from '../../normalize/fieldNames';
 import { isTransaction } from '../jepsen/independent';
 import { pathsIn } from './flattenRecords';

@@ -7,8 +7,8 @@
  * offer never names a field that was chosen only because it fits the data.
  */
 
-import { groupBy } from '../../../basics/lists';
-import { listed } from '../../../basics/words';
+import { groupBy } from '../../../base/helpers/lists';
+import { listed } from '../../../base/helpers/words';
 import { HistoryError } from '../../errors';
 import { isMetadataField, type FieldRole } from '../../normalize/fieldNames';
 import { withMissingValues } from '../../normalize/missingValues';

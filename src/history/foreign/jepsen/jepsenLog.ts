@@ -12,7 +12,7 @@
 
 import { EdnReader, parseEdn } from './edn';
 import type { EdnValue } from './ednAtoms';
-import { counted } from '../../../basics/words';
+import { counted } from '../../../base/helpers/words';
 import { damagedLine, HistoryError } from '../../errors';
 import { LineSplitter } from '../../text/lines';
 import { joinSections } from '../../sections';

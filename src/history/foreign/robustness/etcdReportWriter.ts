@@ -12,8 +12,8 @@
  * deletes; anything unsupported is an error. Values of 20 bytes or more are hashed, as there.
  */
 
-import type { Handles } from '../../../basics/handles';
-import { addTo } from '../../../basics/lists';
+import type { Handles } from '../../../base/helpers/handles';
+import { addTo } from '../../../base/helpers/lists';
 import type {
   DeleteOutput,
   RangeInput,

@@ -7,7 +7,7 @@
  */
 import type { LeaseId } from '../../kv';
 import type { NodeId, Term } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import type { LeaseResponse, LeaseRequest } from '../../transport/transport';
 import type { ResolvedDriverOptions } from '../driverOptions';
 import { NotServed } from '../notServed';

@@ -14,7 +14,7 @@
 import { Lessor, type Applied, type Command, type LeaseId, type StateMachine } from '../../kv';
 import { withoutLogin, KvError } from '../../kv/types';
 import type { NodeId, Term } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import type { LeaseResponse, LeaseRequest } from '../../transport/transport';
 import type { ResolvedDriverOptions } from '../driverOptions';
 import {

@@ -4,7 +4,7 @@
  */
 import type { RaftNode } from '../../raft';
 import type { NodeId } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import type { ResolvedDriverOptions } from '../driverOptions';
 import { NotServed } from '../notServed';
 

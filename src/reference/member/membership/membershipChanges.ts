@@ -18,7 +18,7 @@ import {
 } from '../../kv';
 import { decodeChange, type ConfChange, type MemberChangeType, type RaftNode } from '../../raft';
 import type { ConfState, Entry, NodeId } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import type { ResolvedDriverOptions } from '../driverOptions';
 import { NotServed } from '../notServed';
 import { randomSequenceStart } from '../proposals';

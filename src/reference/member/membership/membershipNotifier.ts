@@ -9,7 +9,7 @@
  */
 import type { StateMachine } from '../../kv';
 import type { ConfState, NodeId } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import type { DriverHooks } from '../driverParts';
 
 export interface MembershipNotifierParts {

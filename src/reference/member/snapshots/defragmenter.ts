@@ -7,7 +7,7 @@
  */
 import type { Restorer, SnapshotSource, StateMachine } from '../../kv';
 import type { ConfState } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 
 /** Bytes copied per event loop turn. */
 const CHUNK_BYTES = 256 * 1024;

@@ -8,7 +8,7 @@
  */
 import type { Restorer, StateMachine } from '../../kv';
 import type { Index, SnapshotMetadata } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import type { SnapshotReader, SnapshotStore } from '../../storage/snapshotStore';
 import { SNAPSHOTS_KEPT } from './snapshotTaker';
 

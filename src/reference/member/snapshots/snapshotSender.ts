@@ -7,7 +7,7 @@
  * the follower again, so a stalled follower cannot make the leader's log grow.
  */
 import type { Index, Message, NodeId } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import { crc32 } from '../../storage/crc32';
 import type { SnapshotReader, SnapshotStore } from '../../storage/snapshotStore';
 import type { SnapshotAck, SnapshotChunk } from '../../transport/transport';

@@ -9,7 +9,7 @@
  */
 import type { Durability, Revision, SnapshotSource, StateMachine } from '../../kv';
 import type { ConfState, Index, SnapshotMetadata } from '../../raft/types';
-import type { Runtime } from '../../../runtime/runtime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import type { DiskError } from '../../storage/disk';
 import type { LogStore } from '../../storage/logStore';
 import type { SnapshotStore, SnapshotWriter } from '../../storage/snapshotStore';

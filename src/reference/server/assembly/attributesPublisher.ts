@@ -1,7 +1,7 @@
 /** Marks this member as started by proposing its name and client URLs until they are applied. */
 import { findMember } from '../../kv';
 import type { NodeId } from '../../raft/types';
-import type { Runtime, Timer } from '../../../runtime/runtime';
+import type { Runtime, Timer } from '../../../base/runtime/runtime';
 import type { Driver } from '../../member/driver';
 
 export interface MemberAttributes {

@@ -4,7 +4,7 @@
  * Startup order: data directory identity and lock, log recovery, state recovery, peer port, client
  * port. So a member is reachable only once it is able to work.
  */
-import { collectGarbage } from '../../../runtime/collectGarbage';
+import { collectGarbage } from '../../../base/runtime/collectGarbage';
 import { AutoCompactor, type AutoCompaction } from '../maintenance/autoCompactor';
 import { ConfigError } from '../config/clusterConfig';
 import { CorruptionMonitor, HASH_METHOD } from '../maintenance/corruptionMonitor';

@@ -7,8 +7,8 @@
  */
 import { WatchHub, type MemberRecord, type StateMachine } from '../../kv';
 import type { NodeId } from '../../raft/types';
-import { NodeRuntime } from '../../../runtime/nodeRuntime';
-import type { Runtime } from '../../../runtime/runtime';
+import { NodeRuntime } from '../../../base/runtime/nodeRuntime';
+import type { Runtime } from '../../../base/runtime/runtime';
 import { FileDisk } from '../../storage/fileDisk';
 import { LogStore } from '../../storage/logStore';
 import { SnapshotStore } from '../../storage/snapshotStore';

@@ -2,9 +2,9 @@
 import { OverlayStore, StateMachine, type DurableTable } from '../../kv';
 import { loadLmdb } from '../../stateStore/loadLmdb';
 import { StateDirectory } from '../../stateStore/stateDirectory';
-import { Distribution, exponentialBounds } from '../../../runtime/distribution';
-import { NodeRuntime } from '../../../runtime/nodeRuntime';
-import type { Timer } from '../../../runtime/runtime';
+import { Distribution, exponentialBounds } from '../../../base/runtime/distribution';
+import { NodeRuntime } from '../../../base/runtime/nodeRuntime';
+import type { Timer } from '../../../base/runtime/runtime';
 import { ConfigError } from '../config/clusterConfig';
 import type { Logger } from '../config/logger';
 

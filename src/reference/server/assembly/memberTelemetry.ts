@@ -1,8 +1,8 @@
 /** Counts the events behind a member's metrics. All other values are read on each scrape. */
 import type { KvEvent } from '../../kv';
 import type { NodeId } from '../../raft/types';
-import { Distribution, exponentialBounds } from '../../../runtime/distribution';
-import type { Runtime } from '../../../runtime/runtime';
+import { Distribution, exponentialBounds } from '../../../base/runtime/distribution';
+import type { Runtime } from '../../../base/runtime/runtime';
 import { CallCounts } from '../services';
 
 /** Histogram buckets from 1 ms to 8.2 s, as in etcd. */

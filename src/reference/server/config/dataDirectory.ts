@@ -8,7 +8,7 @@
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { runProgramSync } from '../../../runtime/runProgram';
+import { runProgramSync } from '../../../base/runtime/runProgram';
 import { FileDisk } from '../../storage/fileDisk';
 import { ConfigError } from './clusterConfig';
 

@@ -5,8 +5,8 @@
  * leader can compact at once. A failed compaction is retried.
  */
 import { KvError, type Command, type Revision } from '../../kv';
-import type { Runtime, Timer } from '../../../runtime/runtime';
-import { parseDuration } from '../../../basics/goDuration';
+import type { Runtime, Timer } from '../../../base/runtime/runtime';
+import { parseDuration } from '../../../base/helpers/goDuration';
 import type { CommandOutcome } from '../../member/proposals';
 
 export type AutoCompaction =

@@ -12,7 +12,7 @@ import {
   StateMachine,
   type Command,
 } from '../../kv';
-import { NodeRuntime } from '../../../runtime/nodeRuntime';
+import { NodeRuntime } from '../../../base/runtime/nodeRuntime';
 import { loadLmdb } from '../../stateStore/loadLmdb';
 import { StateDirectory } from '../../stateStore/stateDirectory';
 import { TcpTransport } from '../../transport/tcpTransport';

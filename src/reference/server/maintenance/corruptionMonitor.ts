@@ -8,7 +8,7 @@
  */
 import type { Command, StateAudit, StateMachine } from '../../kv';
 import type { NodeId } from '../../raft/types';
-import type { Runtime, Timer } from '../../../runtime/runtime';
+import type { Runtime, Timer } from '../../../base/runtime/runtime';
 import type { Logger } from '../config/logger';
 import { hashResponse, peerHashOf, type PeerHash } from './peerHash';
 import type { BarrierOutcome } from '../../member/readBarriers';

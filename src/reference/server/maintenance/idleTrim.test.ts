@@ -1,7 +1,7 @@
 /** Tests when an idle member returns memory to the system, using a fake clock. */
 import { IdleTrim } from './idleTrim';
 import { TestRuntime } from '../testing/testRuntime';
-import { MIB } from '../../../basics/sizes';
+import { MIB } from '../../../base/helpers/sizes';
 
 const QUIET_MS = 5_000;
 

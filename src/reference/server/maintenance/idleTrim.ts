@@ -4,7 +4,7 @@
  * A member is idle when its log barely grows, so lease keep-alives and similar traffic do not count
  * as load. Nor does a burst of writes that is too small to leave garbage behind.
  */
-import type { Runtime, Timer } from '../../../runtime/runtime';
+import type { Runtime, Timer } from '../../../base/runtime/runtime';
 
 export interface IdleTrimParts {
   readonly runtime: Runtime;

@@ -8,7 +8,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { status as Status } from '@grpc/grpc-js';
 
-import { capitalized } from '../../../basics/words';
+import { capitalized } from '../../../base/helpers/words';
 import type { WatchHub, StateMachine } from '../../kv';
 import type { Driver } from '../../member/driver';
 import type { DriverLoad } from '../../member/driverParts';

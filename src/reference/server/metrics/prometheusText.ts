@@ -4,7 +4,7 @@
  *
  * Label values are method names, ids and numbers, so they need no escaping.
  */
-import type { Distribution } from '../../../runtime/distribution';
+import type { Distribution } from '../../../base/runtime/distribution';
 
 export type Labels = Readonly<Record<string, string>>;
 

@@ -9,7 +9,7 @@ import {
   type UntypedHandleCall,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js';
-import { Distribution } from '../../../runtime/distribution';
+import { Distribution } from '../../../base/runtime/distribution';
 
 export interface CallCount {
   readonly service: string;

@@ -6,7 +6,7 @@
  * and operands are rejected before they reach the log. Large integers become 2^53 - 1, which is a
  * future revision in every store.
  */
-import type { Handles } from '../../../basics/handles';
+import type { Handles } from '../../../base/helpers/handles';
 import {
   Compare_CompareResult,
   Compare_CompareTarget,

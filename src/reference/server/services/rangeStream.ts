@@ -7,7 +7,7 @@
  * towards the request size limit.
  */
 import type { ServerWritableStream } from '@grpc/grpc-js';
-import type { Handles } from '../../../basics/handles';
+import type { Handles } from '../../../base/helpers/handles';
 import type { RangeRequest as WireRange, RangeStreamResponse } from '../../../api';
 import type { Login, RangeRequest, RevisionFilter } from '../../kv/types';
 import { checkRange } from '../../kv/validate';

@@ -1,5 +1,5 @@
 /** A clock that the test controls, for code that needs a Runtime but no cluster. */
-import type { Runtime, Timer } from '../../../runtime/runtime';
+import type { Runtime, Timer } from '../../../base/runtime/runtime';
 
 interface ScheduledTimer {
   readonly atMs: number;

@@ -4,7 +4,7 @@
  */
 import { EventEmitter } from 'node:events';
 import type { Server, Socket } from 'node:net';
-import type { Runtime, Timer } from '../../../runtime/runtime';
+import type { Runtime, Timer } from '../../../base/runtime/runtime';
 import type { PeerEndpoint } from '../peerEndpoint';
 import type { PeerSockets } from '../peerSockets';
 

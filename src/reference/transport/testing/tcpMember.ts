@@ -1,7 +1,7 @@
 /** Test helpers: transports on loopback sockets, and raw sockets that talk to them. */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Entry, Message } from '../../raft/types';
-import { NodeRuntime } from '../../../runtime/nodeRuntime';
+import { NodeRuntime } from '../../../base/runtime/nodeRuntime';
 import { frameHeader } from '../frames';
 import { TcpTransport, type TcpTransportOptions } from '../tcpTransport';
 import type { PeerMessage } from '../transport';

@@ -6,7 +6,7 @@
  * With a count of 1, it prints the story and the output of its run. A template, such as
  * `unchanged nights`, leaves out the stories of the others.
  */
-import { addTo } from '../../../../basics/lists';
+import { addTo } from '../../../../base/helpers/lists';
 import { allExcuses } from './excuses';
 import { drawStory, tell } from './story';
 

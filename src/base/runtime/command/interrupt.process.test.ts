@@ -9,7 +9,7 @@ it("many listeners can wait for Ctrl-C without triggering Node's listener leak w
     for (let i = 0; i < 20; i++) signal.addEventListener('abort', () => {});
     process.exitCode = 7;
     setImmediate(() => process.exit());`;
-  const options = { cwd: join(__dirname, '..', '..', '..'), encoding: 'utf8' } as const;
+  const options = { cwd: join(__dirname, '../../../..'), encoding: 'utf8' } as const;
   const args = ['-r', 'esbuild-register', '-e', program];
   const { status, stderr } = spawnSync(process.execPath, args, options);
   expect({ status, stderr }).toEqual({ status: 7, stderr: '' });

@@ -19,7 +19,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
-import { encodedLike } from '../src/runtime/textFile';
+import { encodedLike } from './textFile';
 
 /** Follows symbolic links, including one to a file that does not exist yet. */
 export function realPathOf(file: string): string {

@@ -1,8 +1,8 @@
 /** Tests that a secret is found in every shape of a command, and masked in every spelling. */
 import fc from 'fast-check';
 
-import { shellWord } from '../basics/shell';
-import { shortened } from '../basics/words';
+import { shellWord } from '../helpers/shell';
+import { shortened } from '../helpers/words';
 import type * as Secrets from './secrets';
 
 /** Returns the module with nothing noted yet. */

@@ -4,7 +4,7 @@
  */
 import { spawn, spawnSync, type SpawnOptions } from 'node:child_process';
 
-import { MIB } from '../basics/sizes';
+import { MIB } from '../helpers/sizes';
 
 export interface ProgramOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'killSignal' | 'shell'> {
   /** After this time the program gets `killSignal`, by default SIGTERM. Default: no limit. */

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { ALLOWANCE_BYTES_MAX, ALLOWANCE_BYTES_MIN, growthPercent } from './collectorPace';
-import { MIB } from '../basics/sizes';
+import { MIB } from '../helpers/sizes';
 
 describe("the GC pacer's limit on heap growth between two collections", () => {
   it("is at most the configured bytes for a small heap, and V8's default for a large one", () => {

@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../chaos/targets/freePorts';
+import { freePorts } from '../../../../chaos/targets/freePorts';
 import { exitCodes } from './exitCodes';
 
-const ROOT = join(__dirname, '../../..');
+const ROOT = join(__dirname, '../../../..');
 const PROGRAM = join(ROOT, 'dist/src/cli/main.js');
 const PLAN = join(ROOT, 'properties/simulator/regressions/lastVoterRefused.json');
 

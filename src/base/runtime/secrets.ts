@@ -6,7 +6,7 @@
  */
 import { existsSync } from 'node:fs';
 
-import { credentialsIn, isCredentialName, type Secret } from '../basics/credentials';
+import { credentialsIn, isCredentialName, type Secret } from '../helpers/credentials';
 
 export const MASK = 'REDACTED';
 

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { Worker } from 'node:worker_threads';
 import { oldGenerationLimit } from './heapUse';
-import { MIB } from '../basics/sizes';
+import { MIB } from '../helpers/sizes';
 
 const REGISTER = require.resolve('esbuild-register');
 const MODULE_PATH = JSON.stringify(require.resolve('./heapUse'));

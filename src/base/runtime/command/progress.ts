@@ -2,8 +2,8 @@
  * Shows progress. A terminal gets a block of lines that is rewritten in place. A log gets a line
  * for each event, and now and then the first line of that block, so that CI sees a sign of life.
  */
-import { escapeTerminal, escapeTerminalLines } from '../../basics/escapes';
-import { columnsOf, fitLines, wrap } from '../../basics/wrap';
+import { escapeTerminal, escapeTerminalLines } from '../../helpers/escapes';
+import { columnsOf, fitLines, wrap } from '../../helpers/wrap';
 import { withoutSecrets } from '../secrets';
 
 export interface ProgressStream {

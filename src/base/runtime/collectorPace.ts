@@ -11,7 +11,7 @@
  * `PERCENT_MAX` bounds the resulting error.
  */
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { MIB } from '../basics/sizes';
+import { MIB } from '../helpers/sizes';
 
 const SAMPLE_INTERVAL_MS = 250;
 /** Most that the heap may grow between GCs. More saves no CPU time, even with 1 MiB values. */

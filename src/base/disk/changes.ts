@@ -6,8 +6,8 @@
  * to one cut, and so do new lengths and new blocks. With `posix`, writes tear at sectors, and only
  * changes of one name or file are ordered.
  */
-import { groupBy } from '../basics/lists';
-import { counted, listed } from '../basics/words';
+import { groupBy } from '../helpers/lists';
+import { counted, listed } from '../helpers/words';
 import { changedBy, changeOf, fileOf, type CrashState, type DiskModel } from './crashState';
 
 export const PAGE_BYTES = 4_096;

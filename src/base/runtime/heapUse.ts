@@ -8,7 +8,7 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { isMainThread, resourceLimits } from 'node:worker_threads';
-import { MIB } from '../basics/sizes';
+import { MIB } from '../helpers/sizes';
 
 /** Upper bound on the young generation's share of the heap when V8 chooses its size. */
 const YOUNG_SHARE_MAX = 0.05;
