@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-import { sharedAdvice, type StoreAdvice } from '../src/advice';
+import { sharedAdvice, type StoreAdvice } from '../src/etcd/advice';
 import { KVService } from '../src/api';
 import { KIB, MIB } from '../src/base/helpers/sizes';
-import { FROM_KEY, toWire } from '../src/client';
+import { FROM_KEY, toWire } from '../src/etcd/client';
 import { Member } from './advise/member';
 import { chosenFrom, fail, flagValue, printJson } from './measure';
 

@@ -1,4 +1,4 @@
-import type { MemberAdvice, StoreAdvice } from '../src/advice';
+import type { MemberAdvice, StoreAdvice } from '../src/etcd/advice';
 import { MIB } from '../src/base/helpers/sizes';
 import { adviceMessage, adviceText } from './advice';
 

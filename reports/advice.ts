@@ -16,7 +16,7 @@ import {
   type KeyWrites,
   type StoreAdvice,
   type WriteSummary,
-} from '../src/advice';
+} from '../src/etcd/advice';
 import { escapeChat } from '../src/base/helpers/escapes';
 import { COLUMNS_DEFAULT, fitLines, hanging } from '../src/base/helpers/wrap';
 import { adviceHeadline } from './adviceVerdict';

@@ -1,4 +1,4 @@
-import type { StoreAdvice } from '../src/advice';
+import type { StoreAdvice } from '../src/etcd/advice';
 import { adviceHeadline } from './adviceVerdict';
 import { knownDefects } from './diagnosis/versionDefects';
 

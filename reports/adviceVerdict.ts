@@ -1,5 +1,11 @@
 /** Turns each advice rule into a check, so that known.yaml applies to `advise` as to `verify`. */
-import { bytesText, durationText, ruleNames, sharedAdvice, type StoreAdvice } from '../src/advice';
+import {
+  bytesText,
+  durationText,
+  ruleNames,
+  sharedAdvice,
+  type StoreAdvice,
+} from '../src/etcd/advice';
 import { counted } from '../src/base/helpers/words';
 import { targetText } from './checkNames';
 import type { PropertyResult, RunReport, TargetReport } from './runReport';

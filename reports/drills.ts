@@ -1,6 +1,6 @@
 /** What a recovery drill measures, and how reports word it. */
-import { bytesText } from '../src/advice';
-import { countText } from '../src/advice/text';
+import { bytesText } from '../src/etcd/advice';
+import { countText } from '../src/etcd/advice/text';
 import { plural } from '../src/base/helpers/words';
 import type { CliInvocation } from './invocation';
 

@@ -1,5 +1,5 @@
 /** The output of `advise` and `validate` fits 80 columns, and keeps commands whole. */
-import type { StoreAdvice } from '../src/advice';
+import type { StoreAdvice } from '../src/etcd/advice';
 import { adviceText } from './advice';
 import { apiText } from './apiTable';
 

@@ -9,8 +9,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { storeClient } from '../../chaos';
 import { freePorts } from '../../chaos/targets/freePorts';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
-import { numberIn, scrapeOf } from '../../src/advice';
-import type { EtcdClient } from '../../src/client';
+import { numberIn, scrapeOf } from '../../src/etcd/advice';
+import type { EtcdClient } from '../../src/etcd/client';
 import type { TxnOperation } from '../../src/history';
 
 const START_ATTEMPTS_MAX = 300;

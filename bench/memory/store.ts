@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import type { RunningCluster } from '../../chaos/targets/target';
 import { etcdProcess } from '../../chaos/targets/etcdProcess';
 import { referenceProcess } from '../../chaos/targets/referenceProcess';
-import { EtcdClient } from '../../src/client';
+import { EtcdClient } from '../../src/etcd/client';
 
 export { inParallel } from '../../chaos/stage';
 

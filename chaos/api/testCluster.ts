@@ -21,7 +21,7 @@ import {
 } from '../targets/target';
 import { workloads, type Workload } from '../workloads';
 import { requireEvidence } from '../../reports';
-import type { EtcdClient } from '../../src/client';
+import type { EtcdClient } from '../../src/etcd/client';
 import type { History, HistoryRecorder } from '../../src/history';
 import { BULK_KEY, checkBulkWrites } from './bulkWrites';
 import { assertHolds, registerSubject } from './matcher';

@@ -2,7 +2,7 @@
  * Checks that the run tested something: every operation type succeeded, and operations raced with
  * faults. Otherwise the result is inconclusive, not failed, as the store did nothing wrong.
  */
-import { reasonIn } from '../../src/client/failureReason';
+import { reasonIn } from '../../src/etcd/client/failureReason';
 import type { Operation } from '../../src/history';
 import {
   hasResponse,

@@ -1,7 +1,7 @@
 /** The loads for comparing two stores: a fixed amount of work, not a fixed duration. */
 import type { WatchResponse } from '../../src/api';
 import { KIB, MIB } from '../../src/base/helpers/sizes';
-import type { EtcdClient, WatchInit } from '../../src/client';
+import type { EtcdClient, WatchInit } from '../../src/etcd/client';
 import type { Stage } from '../stage';
 import { storeClient } from '../targets/storeClient';
 import { Background } from '../stage/background';

@@ -1,4 +1,4 @@
-import { scrapeOf, type Scrape } from '../../src/advice';
+import { scrapeOf, type Scrape } from '../../src/etcd/advice';
 import { describeParts, memoryPartsOf, type PartSizes } from './memoryParts';
 import { MIB } from '../../src/base/helpers/sizes';
 

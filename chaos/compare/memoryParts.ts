@@ -1,7 +1,13 @@
 /** Breaks down member memory at the end of a load into components, based on their metrics. */
 import { median } from '../../models/memory';
-import { bytesText, memoryOf, partNames, type MemoryParts, type Scrape } from '../../src/advice';
-import { metricsUrl } from '../../src/client';
+import {
+  bytesText,
+  memoryOf,
+  partNames,
+  type MemoryParts,
+  type Scrape,
+} from '../../src/etcd/advice';
+import { metricsUrl } from '../../src/etcd/client';
 import { scrapeMetrics } from '../stage/gauges/scrapeMetrics';
 import type { RunningCluster } from '../targets/target';
 

@@ -1,6 +1,6 @@
 /** Admin operations as faults: member replacement, compaction, defragmentation, leader transfer. */
-import type { EtcdClient, RequestOutcome } from '../../src/client';
-import type { Ok } from '../../src/client/outcome';
+import type { EtcdClient, RequestOutcome } from '../../src/etcd/client';
+import type { Ok } from '../../src/etcd/client/outcome';
 import { clientOf, storeClient } from '../targets/storeClient';
 import { isTargetError, TargetError, type RunningCluster } from '../targets/target';
 import { waitFor } from '../waits/wait';

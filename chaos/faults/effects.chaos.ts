@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 
-import { EtcdClient } from '../../src/client';
+import { EtcdClient } from '../../src/etcd/client';
 import { etcdContainers, referenceContainers } from '../targets/containerCluster';
 import { etcdProcess } from '../targets/etcdProcess';
 import { referenceProcess } from '../targets/referenceProcess';

@@ -1,5 +1,5 @@
 import { allRpcs, encodeJson } from '../../src/api/schema';
-import { failure } from '../../src/client/outcome';
+import { failure } from '../../src/etcd/client/outcome';
 import { noteSecret } from '../../src/base/runtime/secrets';
 import { metricsIn } from './calls/endpoints';
 import { formsOf } from './calls/forms';

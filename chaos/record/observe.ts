@@ -5,8 +5,14 @@
 import { crc32 } from 'node:zlib';
 
 import { counted } from '../../src/base/helpers/words';
-import { denials, isUnsupported, plainMessage, reasonIn, type Failure } from '../../src/client';
-import type { WireCall } from '../../src/client/wireTap';
+import {
+  denials,
+  isUnsupported,
+  plainMessage,
+  reasonIn,
+  type Failure,
+} from '../../src/etcd/client';
+import type { WireCall } from '../../src/etcd/client/wireTap';
 import { withoutSecrets } from '../../src/base/runtime/secrets';
 import type { CallOutcome, Seen } from './facts';
 

@@ -1,5 +1,5 @@
 /** Tests how a member's keys are read in pages. */
-import type { EtcdClient } from '../../src/client';
+import type { EtcdClient } from '../../src/etcd/client';
 import { contentsOf } from './contents';
 
 function readWithPagesOf(keysMax: number) {

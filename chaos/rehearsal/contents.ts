@@ -8,8 +8,8 @@ import { createHash, type Hash } from 'node:crypto';
 
 import { KVService } from '../../src/api';
 import { counted } from '../../src/base/helpers/words';
-import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../src/client';
-import type { RequestOutcome } from '../../src/client/outcome';
+import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../src/etcd/client';
+import type { RequestOutcome } from '../../src/etcd/client/outcome';
 import { TargetError } from '../targets/target';
 import { waitFor, WaitTimeout } from '../waits/wait';
 

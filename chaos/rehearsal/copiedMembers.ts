@@ -9,7 +9,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { fetchMetrics } from '../../src/client';
+import { fetchMetrics } from '../../src/etcd/client';
 import { etcdFlags } from '../targets/clusterStart';
 import { MemberProbe } from '../targets/memberProbe';
 import { MemberProcess } from '../targets/memberProcess';

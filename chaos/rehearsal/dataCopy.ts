@@ -3,7 +3,7 @@ import { chmod, copyFile, mkdir, open, readdir, stat, statfs } from 'node:fs/pro
 import { constants, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { bytesText } from '../../src/advice';
+import { bytesText } from '../../src/etcd/advice';
 import { TargetError } from '../targets/target';
 import { VarintReader } from '../targets/messages/frames';
 import { readMetadata, type RecordedMember, type EtcdMetadata } from './records';

@@ -1,5 +1,5 @@
 /** Plans an upgrade rehearsal and collects its warnings before any member is started. */
-import { isBefore } from '../../src/advice';
+import { isBefore } from '../../src/etcd/advice';
 import { TargetError } from '../targets/target';
 import {
   numbersOf,

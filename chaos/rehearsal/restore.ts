@@ -1,7 +1,7 @@
 /** Restores a member's data directory from a snapshot, using etcd's own tool. */
 import { basename, dirname, join } from 'node:path';
 
-import { isBefore } from '../../src/advice';
+import { isBefore } from '../../src/etcd/advice';
 import { runProgram } from '../../src/base/runtime/runProgram';
 import { TargetError } from '../targets/target';
 import { findOnPath } from '../targets/etcdProcess';

@@ -1,7 +1,7 @@
 /** Runs a rolling upgrade under writes, with one downgrade, and compares the data afterwards. */
 import { statSync } from 'node:fs';
 
-import type { EtcdClient } from '../../src/client';
+import type { EtcdClient } from '../../src/etcd/client';
 import { SteadyWriter } from '../workloads/clients/steadyWriter';
 import { clientOf } from '../targets/storeClient';
 import type { MemberVersions, RunningCluster } from '../targets/target';

@@ -2,7 +2,7 @@
  * Warns of ways in which the real upgrade can fail although its rehearsal passes. A restore creates
  * new members, so it hides problems in the raft log, the v2 store and old member records.
  */
-import { isBefore } from '../../src/advice';
+import { isBefore } from '../../src/etcd/advice';
 import type { EtcdMetadata } from './records';
 
 export interface RehearsalWarning {

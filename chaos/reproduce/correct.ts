@@ -1,6 +1,6 @@
 /** Describes the correct behaviour, which a script must observe to report a defect as absent. */
 import type { OracleEvent } from '../../models/oracle/naiveModel';
-import { toBuffer, type Namespace } from '../../src/client';
+import { toBuffer, type Namespace } from '../../src/etcd/client';
 import {
   mapFields,
   type EtcdKeyValue,

@@ -17,7 +17,7 @@ import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { withoutSecrets } from '../../src/base/runtime/secrets';
 import { storeVariables, withoutNamedVariables } from '../targets/programEnvironment';
 import { etcdctlWords, leaseWord, NotExpressible } from './etcdctl';
-import { gatewayPath, gatewayValue } from '../../src/client/gateway';
+import { gatewayPath, gatewayValue } from '../../src/etcd/client/gateway';
 import { binaryOf, companionLines, configureLine, programWords } from './programs';
 import {
   isRead,

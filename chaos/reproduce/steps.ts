@@ -5,9 +5,9 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { groupBy } from '../../src/base/helpers/lists';
-import { isUnsupported, type Failure } from '../../src/client';
+import { isUnsupported, type Failure } from '../../src/etcd/client';
 import type { Correct } from './correct';
-import { gatewayValue } from '../../src/client/gateway';
+import { gatewayValue } from '../../src/etcd/client/gateway';
 import type { Message, RecordedAction, RecordedCall, Transcript } from './transcript';
 
 /** What showed a defect. Times are those of `performance`. */

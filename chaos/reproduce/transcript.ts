@@ -4,8 +4,8 @@
  */
 import { sum } from '../../src/base/helpers/lists';
 import { MIB } from '../../src/base/helpers/sizes';
-import type { Failure } from '../../src/client';
-import { rpcOf, type WireTap } from '../../src/client/wireTap';
+import type { Failure } from '../../src/etcd/client';
+import { rpcOf, type WireTap } from '../../src/etcd/client/wireTap';
 
 export type Message = Readonly<Record<string, unknown>>;
 

@@ -4,7 +4,7 @@
  */
 import { asInconclusive, groupDigits, skipped, type CheckResult } from '../../reports';
 import { listed } from '../../src/base/helpers/words';
-import { trustsProgress } from '../../src/kubernetes';
+import { trustsProgress } from '../../src/etcd/kubernetes';
 import { skippedFaults } from '../checks/checkChaosRun';
 import { missingCapabilities, type Fault } from '../faults/fault';
 import type { NemesisPlanOptions } from '../faults/nemesis';

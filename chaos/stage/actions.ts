@@ -1,6 +1,6 @@
 /** Records what a test script does to members and watch streams, for the test's trace. */
 import type { PrecedingFault } from '../../models/check';
-import type { WatchStream } from '../../src/client';
+import type { WatchStream } from '../../src/etcd/client';
 import type { Companions, MemberDisk, MemberVersions, RunningCluster } from '../targets/target';
 import type { TraceStep } from './trace';
 

@@ -1,5 +1,5 @@
 /** A silent member hangs only if no fault, lost quorum or busy machine explains its silence. */
-import type { EtcdClient } from '../../src/client';
+import type { EtcdClient } from '../../src/etcd/client';
 import * as machine from '../waits/machine';
 import { pause } from '../waits/wait';
 import { hangInScript } from './hangs';

@@ -3,7 +3,7 @@
  * if it runs and no fault is active, but it stays silent while this machine and its disk respond.
  */
 import { findingKinds } from '../../models';
-import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/client';
+import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/etcd/client';
 import { waitForService } from '../waits/service';
 import type { RunningCluster } from '../targets/target';
 import { untilAborted } from '../waits/wait';

@@ -4,7 +4,7 @@
  */
 import seedrandom from 'seedrandom';
 
-import { weighted } from '../../src/kubernetes/draw';
+import { weighted } from '../../src/etcd/kubernetes/draw';
 
 export class Random {
   private readonly next: () => number;

@@ -1,6 +1,6 @@
 /** Records a script's requests. Scripts write gigabytes, so long values and lists are abridged. */
 import { describeRequest } from '../../models/etcd/etcdDescribe';
-import type { EtcdClient, OperationRequest } from '../../src/client';
+import type { EtcdClient, OperationRequest } from '../../src/etcd/client';
 import type { HistoryRecorder } from '../../src/history';
 
 const CHARACTERS_MAX = 80;

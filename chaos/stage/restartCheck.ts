@@ -5,7 +5,7 @@
  */
 import type { FindingKind } from '../../models';
 import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
-import { isUnsupported, type EtcdClient } from '../../src/client';
+import { isUnsupported, type EtcdClient } from '../../src/etcd/client';
 import { Undecided } from '../waits/errors';
 import { unlessUnsupported, Unsupported } from './errors';
 import { hasResponse, type ComparedKeys, type Session } from './session';

@@ -3,7 +3,13 @@ import { setMaxListeners } from 'node:events';
 
 import type { FindingDetails } from '../../models';
 import { faultBefore, withSteps, type TargetReport, type TraceLine } from '../../reports';
-import type { EtcdClient, Failure, Ok, RequestOutcome, RequestOptions } from '../../src/client';
+import type {
+  EtcdClient,
+  Failure,
+  Ok,
+  RequestOutcome,
+  RequestOptions,
+} from '../../src/etcd/client';
 import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from '../checks/crash';
 import { untilAllFollowOneLeader } from '../faults/fault';
@@ -25,7 +31,7 @@ import { Recordings } from './recordings';
 import { RequestLog } from './requestLog';
 import { traceOf, describeSent, type TraceOptions, type TraceStep, type StepMark } from './trace';
 import type { WrittenState } from './writtenState';
-import type { WireTap } from '../../src/client/wireTap';
+import type { WireTap } from '../../src/etcd/client/wireTap';
 
 export type ComparedKeys = 'all' | 'kubernetes';
 

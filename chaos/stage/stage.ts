@@ -12,7 +12,7 @@ import {
   type CheckResult,
   type TargetReport,
 } from '../../reports';
-import type { WatchEnd, WatchHandlers, WatchStream } from '../../src/client';
+import type { WatchEnd, WatchHandlers, WatchStream } from '../../src/etcd/client';
 import type { FaultRecord, HistoryMeta, HistoryRecorder } from '../../src/history';
 import { crashesIn } from '../checks/crash';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';

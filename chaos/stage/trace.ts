@@ -9,7 +9,7 @@ import { describeOutcome, describeRequest } from '../../models/etcd/etcdDescribe
 import type { TraceLine } from '../../reports';
 import { addTo } from '../../src/base/helpers/lists';
 import { counted, shortened } from '../../src/base/helpers/words';
-import type { RequestOutcome } from '../../src/client';
+import type { RequestOutcome } from '../../src/etcd/client';
 import {
   covers,
   executedBy,

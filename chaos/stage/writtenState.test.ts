@@ -1,4 +1,4 @@
-import type { EtcdClient } from '../../src/client';
+import type { EtcdClient } from '../../src/etcd/client';
 import { op, type EtcdKeyValue, type EtcdRequest } from '../../src/history';
 import { WrittenState, type Read } from './writtenState';
 

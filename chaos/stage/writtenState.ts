@@ -5,7 +5,7 @@
  * Invariant: whatever a request without a response, or an expiry, could explain is no difference.
  */
 import { describeKv } from '../../models/etcd/etcdDescribe';
-import type { EtcdClient } from '../../src/client';
+import type { EtcdClient } from '../../src/etcd/client';
 import {
   covers,
   executedBy,

@@ -1,5 +1,5 @@
 /** Helpers that quickly create many keys. */
-import { isUnsupported } from '../../src/client';
+import { isUnsupported } from '../../src/etcd/client';
 import { op } from '../../src/history';
 import { inParallel, Unsupported, type Stage } from '../stage';
 

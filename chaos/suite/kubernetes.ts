@@ -1,6 +1,6 @@
 /** Tests that send only the requests Kubernetes sends, so they also run on stores such as kine. */
 import { findingKinds } from '../../models';
-import { prefixEnd, type EtcdClient, type RequestOutcome } from '../../src/client';
+import { prefixEnd, type EtcdClient, type RequestOutcome } from '../../src/etcd/client';
 import { op, type TxnOutput } from '../../src/history';
 import { violation, pass, inParallel, noVerdict, watchMark } from '../stage';
 import { nthKey } from './filling';

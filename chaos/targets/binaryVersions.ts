@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 
 import { getOrInsert } from '../../models/lookups';
-import { isBefore } from '../../src/advice';
+import { isBefore } from '../../src/etcd/advice';
 import { runProgramSync, type ProgramResult } from '../../src/base/runtime/runProgram';
 import { TargetError } from './target';
 import { programEnvironment, type Environment } from './programEnvironment';

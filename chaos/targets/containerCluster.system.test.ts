@@ -8,7 +8,7 @@ import { join } from 'node:path';
 
 import type * as Testcontainers from 'testcontainers';
 
-import { EtcdClient } from '../../src/client';
+import { EtcdClient } from '../../src/etcd/client';
 import { programOf } from './containers/images';
 import { connectContainerRuntime, type Engine } from './containers/runtime';
 import { decodeRunner, encodeRunner, livenessOf, thisRunner } from './containers/runner';

@@ -5,8 +5,8 @@
  */
 import { randomInt } from 'node:crypto';
 import { formatMib } from '../../models/memory';
-import { EtcdClient, Latency, Login, type TlsOptions } from '../../src/client';
-import { COMPACTION_KEY } from '../../src/kubernetes';
+import { EtcdClient, Latency, Login, type TlsOptions } from '../../src/etcd/client';
+import { COMPACTION_KEY } from '../../src/etcd/kubernetes';
 import { FIRST_CONTACT_MS, measureLatency, MemberProbe } from './memberProbe';
 import { RunningMembers } from './runningMembers';
 import { Allowance, intrusionNames, QUOTA_SHARE, type Intrusion } from './storeInUse/allowance';

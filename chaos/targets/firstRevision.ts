@@ -2,8 +2,8 @@
  * Takes a new store past revision 0. A store may start there, but in a request that number means
  * "the newest" or "no such key", so no test could name the state that it began with.
  */
-import { ROOT } from '../../src/kubernetes';
-import { create, get, remove } from '../../src/kubernetes/requests';
+import { ROOT } from '../../src/etcd/kubernetes';
+import { create, get, remove } from '../../src/etcd/kubernetes/requests';
 import { clientOf } from './storeClient';
 import type { RunningCluster } from './target';
 import { FIRST_CONTACT_MS } from './memberProbe';

@@ -7,7 +7,7 @@ import {
   noteSecret,
   noteVariables,
 } from '../../src/base/runtime/secrets';
-import type { TlsOptions } from '../../src/client';
+import type { TlsOptions } from '../../src/etcd/client';
 import { withCoverage } from '../reach/sampling';
 import type { Cluster } from './target';
 import { clusterFromFile } from './clusterFile/clusterFile';

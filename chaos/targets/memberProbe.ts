@@ -1,5 +1,5 @@
 /** Queries a member's Maintenance.Status on its own connection, independent of the clients. */
-import type { EtcdClient } from '../../src/client';
+import type { EtcdClient } from '../../src/etcd/client';
 import { storeClient } from './storeClient';
 import type { MemberStatus, StoreAccess } from './target';
 

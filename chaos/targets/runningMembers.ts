@@ -1,7 +1,7 @@
 /** Base class of all running clusters. Disposal is idempotent. */
 import { ResponsiveTime } from '../waits/clock';
-import { Latency } from '../../src/client';
-import { HEALTH_KEY } from '../../src/kubernetes';
+import { Latency } from '../../src/etcd/client';
+import { HEALTH_KEY } from '../../src/etcd/kubernetes';
 import type { MemberInfo, NamedPorts } from './addresses';
 import { MemberProbe } from './memberProbe';
 import {

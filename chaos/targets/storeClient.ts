@@ -2,9 +2,9 @@
  * The only place that creates clients of a running cluster (`tidy.test.ts` enforces this), so that
  * each has the credentials and, on a live cluster, the filter that confines it to the run's keys.
  */
-import { EtcdClient, type EtcdClientOptions } from '../../src/client';
+import { EtcdClient, type EtcdClientOptions } from '../../src/etcd/client';
 import type { RunningCluster, StoreAccess } from './target';
-import { bothTaps, type WireTap } from '../../src/client/wireTap';
+import { bothTaps, type WireTap } from '../../src/etcd/client/wireTap';
 
 type ClientOptions = Omit<EtcdClientOptions, 'endpoints' | keyof StoreAccess>;
 

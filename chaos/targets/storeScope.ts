@@ -5,7 +5,7 @@
  * so the run uses fresh keys and counts revisions from the one it found. Its history then looks
  * like that of an empty store and is checked just as strictly.
  */
-import { FROM_KEY, fromInt64, prefixEnd, type EtcdClient } from '../../src/client';
+import { FROM_KEY, fromInt64, prefixEnd, type EtcdClient } from '../../src/etcd/client';
 
 export interface StoreScope {
   /** Prefix of every key; empty if the run owns the whole store. */

@@ -6,7 +6,7 @@
  * `capabilities` is skipped with the reason, and never passes silently.
  */
 
-import type { EtcdClientOptions } from '../../src/client';
+import type { EtcdClientOptions } from '../../src/etcd/client';
 import type { MemberInfo, NamedPorts } from './addresses';
 import type { UnsyncedLog } from '../../src/base/disk/crashState';
 import type { FileCallHandler, MessageHandler } from './intercepted';

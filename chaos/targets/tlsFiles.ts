@@ -2,7 +2,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import type { TlsOptions } from '../../src/client';
+import type { TlsOptions } from '../../src/etcd/client';
 import { makeCertificates, type CertificateAuthority, type RunCertificates } from './certificates';
 import { flagsOf, type TlsPaths } from './memberSetup';
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { EtcdClient, FROM_KEY } from '../../src/client';
+import { EtcdClient, FROM_KEY } from '../../src/etcd/client';
 import { clientOf } from './storeClient';
 import { describeWithEtcd } from '../testing';
 import { makeTarget } from './makeTarget';

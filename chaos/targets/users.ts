@@ -4,8 +4,8 @@
  * a read across the boundary needs both permissions.
  */
 import { AuthService } from '../../src/api';
-import type { RequestOutcome } from '../../src/client';
-import { Login } from '../../src/client/login';
+import type { RequestOutcome } from '../../src/etcd/client';
+import { Login } from '../../src/etcd/client/login';
 import { clientOf } from './storeClient';
 import type { Cluster, RunningCluster, StoreAccess } from './target';
 import { waitUntil } from '../waits/wait';

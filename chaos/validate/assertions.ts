@@ -1,6 +1,6 @@
 /** How a probe says that its row does not work. Each of these errors ends the probe. */
-import { isUnsupported, type WatchEnd } from '../../src/client';
-import { etcdErrors } from '../../src/client/etcdErrors';
+import { isUnsupported, type WatchEnd } from '../../src/etcd/client';
+import { etcdErrors } from '../../src/etcd/client/etcdErrors';
 import { noResponseCodes } from '../stage/session';
 
 const internalCodes = ['internal', 'unknown', 'dataLoss'];

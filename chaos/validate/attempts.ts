@@ -1,7 +1,12 @@
 /** Runs the probe of one row, with its own connection, keys and lease. */
 import { withSteps, type ApiResult } from '../../reports';
-import type { EtcdClient } from '../../src/client';
-import { bothTaps, collectingTap, type WireCall, type WireTap } from '../../src/client/wireTap';
+import type { EtcdClient } from '../../src/etcd/client';
+import {
+  bothTaps,
+  collectingTap,
+  type WireCall,
+  type WireTap,
+} from '../../src/etcd/client/wireTap';
 import { HistoryRecorder, type EtcdRequest } from '../../src/history';
 import { MachineBusy, ResponsiveTime } from '../waits/clock';
 import { hasResponse, type Stage } from '../stage';

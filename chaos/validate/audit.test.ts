@@ -1,6 +1,6 @@
 /** Tests the comparison of a row with the model, and which row a mismatch fails. */
 import { op, type EtcdKeyValue, type EtcdRequest } from '../../src/history';
-import { create } from '../../src/kubernetes/requests';
+import { create } from '../../src/etcd/kubernetes/requests';
 import { Audit } from './audit';
 import { unexplainedSetUp, withBlame } from './blame';
 import { mismatchOf, type SeenWatch } from './mismatches';

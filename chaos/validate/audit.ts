@@ -6,8 +6,8 @@
  */
 import { NaiveModel, OracleRejection, type OracleEvent } from '../../models/oracle/naiveModel';
 import { shortened } from '../../src/base/helpers/words';
-import type { OperationRequest, RequestOutcome } from '../../src/client';
-import type { RequestObserver } from '../../src/client/observers';
+import type { OperationRequest, RequestOutcome } from '../../src/etcd/client';
+import type { RequestObserver } from '../../src/etcd/client/observers';
 import {
   covers,
   executedBy,

@@ -2,7 +2,7 @@
  * Probes of the fields of watch events. An event is compared with the store's own reads, and a
  * replayed event with the live one, so that a wrong field fails a single row.
  */
-import type { WatchInit } from '../../src/client';
+import type { WatchInit } from '../../src/etcd/client';
 import { op, type EtcdKeyValue } from '../../src/history';
 import { assertAlike, assertThat, ifSupported } from './assertions';
 import { allWith, type Probe } from './probe';

@@ -2,9 +2,9 @@
  * Probes of the handling of keys. Each sends the same requests for another set of names that a
  * store may confuse, and leaves the responses to the model. Ordinary names are their control.
  */
-import { prefixEnd } from '../../src/client';
+import { prefixEnd } from '../../src/etcd/client';
 import { op, type EtcdRequest, type RequestOf } from '../../src/history';
-import { get, update } from '../../src/kubernetes/requests';
+import { get, update } from '../../src/etcd/kubernetes/requests';
 import { pause } from '../waits/wait';
 import { ifSupported } from './assertions';
 import { allWith, compacting, type Probe, type Probes } from './probe';

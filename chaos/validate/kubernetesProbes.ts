@@ -2,11 +2,11 @@
  * Probes of what a Kubernetes API server asks of objects, lists and compactions. They send only its
  * requests. The keys of a probe are the objects of one namespace of a resource of its own.
  */
-import { toBuffer } from '../../src/client';
+import { toBuffer } from '../../src/etcd/client';
 import { kvsOf, op, type RequestOf } from '../../src/history';
-import { COMPACTION_KEY, trustsProgress } from '../../src/kubernetes';
-import { compactionClaim } from '../../src/kubernetes/compactor';
-import { create, get, remove, update } from '../../src/kubernetes/requests';
+import { COMPACTION_KEY, trustsProgress } from '../../src/etcd/kubernetes';
+import { compactionClaim } from '../../src/etcd/kubernetes/compactor';
+import { create, get, remove, update } from '../../src/etcd/kubernetes/requests';
 import { COMPACTED } from '../plans/run/expectedErrors';
 import { assertEqual, assertThat, ifSupported, RequestFailed } from './assertions';
 import { expiresInTime, grantsFullTtl, leaseWithKey } from './leaseProbes';

@@ -1,5 +1,5 @@
 /** Probes of the watches of a Kubernetes API server: each has a start revision. */
-import type { WatchInit } from '../../src/client';
+import type { WatchInit } from '../../src/etcd/client';
 import { COMPACTED } from '../plans/run/expectedErrors';
 import { assertEqual, assertThat } from './assertions';
 import { replaying } from './eventProbes';

@@ -1,5 +1,5 @@
 /** Probes of the KV API: puts, ranges with every option, deletes and compactions. */
-import { FROM_KEY, toBuffer } from '../../src/client';
+import { FROM_KEY, toBuffer } from '../../src/etcd/client';
 import { op, type EtcdRequest, type RangeInput } from '../../src/history';
 import { pollUntil } from '../waits/wait';
 import { assertAlike, assertEqual, assertThat, ifSupported, Untestable } from './assertions';

@@ -1,6 +1,6 @@
 /** Builds probes from requests for an empty store. The model computes the expected responses. */
 import { NaiveModel, OracleRejection } from '../../models/oracle/naiveModel';
-import { FROM_KEY } from '../../src/client';
+import { FROM_KEY } from '../../src/etcd/client';
 import {
   mapFields,
   op,

@@ -3,7 +3,7 @@
  * the responses and events in the order of their revisions. Kubernetes sends all these requests.
  */
 import { op } from '../../src/history';
-import { create, update } from '../../src/kubernetes/requests';
+import { create, update } from '../../src/etcd/kubernetes/requests';
 import { assertEqual } from './assertions';
 import { controlled } from './keyProbes';
 import { allWith } from './probe';

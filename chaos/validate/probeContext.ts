@@ -8,8 +8,8 @@ import {
   type Method,
   type RequestOptions,
   isUnsupported,
-} from '../../src/client';
-import { etcdErrors } from '../../src/client/etcdErrors';
+} from '../../src/etcd/client';
+import { etcdErrors } from '../../src/etcd/client/etcdErrors';
 import {
   op,
   type EtcdKeyValue,
@@ -17,8 +17,8 @@ import {
   type OutputOf,
   type RequestOf,
 } from '../../src/history';
-import type { WireCall } from '../../src/client/wireTap';
-import { trustsProgress } from '../../src/kubernetes';
+import type { WireCall } from '../../src/etcd/client/wireTap';
+import { trustsProgress } from '../../src/etcd/kubernetes';
 import type { Step } from '../plans/format/plan';
 import { COMPACTED, isAmong } from '../plans/run/expectedErrors';
 import {

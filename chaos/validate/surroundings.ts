@@ -1,6 +1,6 @@
 /** The keys of a row, and the similar keys around them that the row must leave alone. */
 import { op } from '../../src/history';
-import { create } from '../../src/kubernetes/requests';
+import { create } from '../../src/etcd/kubernetes/requests';
 import { ifSupported } from './assertions';
 import type { ProbeContext } from './probeContext';
 

@@ -1,6 +1,6 @@
 /** Probes of users, roles and authentication. Each leaves the store as it found it. */
 import { AuthService, Permission_Type as Access, type Permission } from '../../src/api';
-import { toBuffer } from '../../src/client';
+import { toBuffer } from '../../src/etcd/client';
 import { op, type EtcdRequest } from '../../src/history';
 import { assertEqual, assertThat, ifSupported, Untestable } from './assertions';
 import { allWith, type Probe } from './probe';

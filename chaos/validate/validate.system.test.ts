@@ -1,8 +1,8 @@
 /** Tests the API probes of `validate` on a real etcd and on faulty stores. */
 import { status } from '@grpc/grpc-js';
 import { RangeRequest } from '../../src/api';
-import { EtcdClient } from '../../src/client';
-import { trustsProgress } from '../../src/kubernetes';
+import { EtcdClient } from '../../src/etcd/client';
+import { trustsProgress } from '../../src/etcd/kubernetes';
 import { FaultyStore, type StoreDefect } from '../testing/faultyStores/faultyStore';
 import { stubCluster } from '../stage/testing';
 import { endpoints } from '../targets/endpoints';

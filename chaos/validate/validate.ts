@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 
 import { answers, withSteps, type ApiTable, type ApiTableRow } from '../../reports';
-import { KUBERNETES_VERSIONS } from '../../src/kubernetes';
+import { KUBERNETES_VERSIONS } from '../../src/etcd/kubernetes';
 import type { ProfileName } from '../workloads/profile';
 import { runTest, type ClusterTest, type MakeCluster, type RunTestOptions } from '../stage';
 import type { Incident } from '../stage/supervisor';

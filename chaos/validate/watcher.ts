@@ -7,8 +7,8 @@ import {
   type WatchEnd,
   type WatchInit,
   type WatchStream,
-} from '../../src/client';
-import { WatchReader } from '../../src/client/watchReader';
+} from '../../src/etcd/client';
+import { WatchReader } from '../../src/etcd/client/watchReader';
 import type { EtcdKeyValue } from '../../src/history';
 import { pause, pollUntil } from '../waits/wait';
 import { assertEqual, assertThat, isRejection, Late, RequestFailed } from './assertions';

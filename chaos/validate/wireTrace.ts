@@ -1,7 +1,7 @@
 /** Prints every message of a row as it was on the wire, for the author of a store. */
-import { omittedFields } from '../../src/client/observers';
-import { plainMessage } from '../../src/client/wire';
-import { rpcOf, type WireTap } from '../../src/client/wireTap';
+import { omittedFields } from '../../src/etcd/client/observers';
+import { plainMessage } from '../../src/etcd/client/wire';
+import { rpcOf, type WireTap } from '../../src/etcd/client/wireTap';
 
 const STRING_LENGTH_MAX = 300;
 /** Unlike a history, the trace shows the revision of a header. A snapshot may hold credentials. */

@@ -1,5 +1,5 @@
 /** Every wait for a store counts only responsive time, and still ends if the store stays silent. */
-import type { RequestOutcome } from '../../src/client';
+import type { RequestOutcome } from '../../src/etcd/client';
 import { Testbed } from '../plans/ledger/testbed';
 import { Members } from '../plans/run/members';
 import { Scene } from '../plans/run/scene';

@@ -4,7 +4,7 @@
  * grant leases, attach keys, renew, revoke or abandon the leases, and read. No lease is renewed
  * after the workload, so the final reads must find no leased key.
  */
-import type { AcquireOutput, OperationRequest } from '../../src/client';
+import type { AcquireOutput, OperationRequest } from '../../src/etcd/client';
 import {
   op,
   type LeaseGrantOutput,

@@ -3,7 +3,7 @@
  * the whole history of its key, including any lost, duplicated or reordered piece. Puts and deletes
  * keep the values short.
  */
-import type { OperationRequest } from '../../src/client';
+import type { OperationRequest } from '../../src/etcd/client';
 import { numberedKeys, type Generator, type GeneratorOptions, type Workload } from './workload';
 
 const KEY_COUNT = 5;

@@ -4,7 +4,7 @@
  * expects the value that its client saw last, so it sometimes succeeds and sometimes fails; both
  * outcomes constrain the history.
  */
-import type { OperationRequest } from '../../src/client';
+import type { OperationRequest } from '../../src/etcd/client';
 import type { RecordedCompletion } from '../../src/history';
 import { numberedKeys, type Generator, type GeneratorOptions, type Workload } from './workload';
 

@@ -4,7 +4,7 @@
  * write, and touch several keys. Between them come plain puts, deletes of keys and ranges, and
  * single-key, full-range, historical and serializable reads.
  */
-import type { OperationRequest } from '../../src/client';
+import type { OperationRequest } from '../../src/etcd/client';
 import {
   op,
   type Compare,

@@ -1,5 +1,5 @@
 /** A workload: seeded, endless operations for each client, and the model that checks them. */
-import type { OperationRequest, Vocabulary } from '../../src/client';
+import type { OperationRequest, Vocabulary } from '../../src/etcd/client';
 import type { RuleName } from '../../models';
 import type { RecordedCompletion } from '../../src/history';
 import type { Random } from '../stage/random';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 
-import type { OperationRequest } from '../../src/client';
+import type { OperationRequest } from '../../src/etcd/client';
 import type { RecordedCompletion, TxnInput, TxnOperation } from '../../src/history';
 import { modelNamed } from '../../models';
 import { profiles } from './profile';

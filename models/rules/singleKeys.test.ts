@@ -1,7 +1,7 @@
 /** The model of single keys accepts every run of a correct store, and no contradiction. */
 import fc from 'fast-check';
 import { op, type Operation, type TxnOperation } from '../../src/history';
-import { create, get, remove, update } from '../../src/kubernetes/requests';
+import { create, get, remove, update } from '../../src/etcd/kubernetes/requests';
 import { NaiveModel, OracleRejection } from '../oracle/naiveModel';
 import { checkSingleKeys } from './singleKeys';
 import { operation } from './testing';

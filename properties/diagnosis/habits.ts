@@ -4,7 +4,7 @@
  */
 import { renumbered } from '../../models/rules/causes/gaps';
 import type { Operation } from '../../src/history';
-import { COMPACTION_KEY } from '../../src/kubernetes/compactor';
+import { COMPACTION_KEY } from '../../src/etcd/kubernetes/compactor';
 import { inputOf, keyValueOfPut, withOperations, type Chooser } from './injection';
 import type { RecordedRun } from './recordedRuns';
 

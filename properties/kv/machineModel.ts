@@ -4,7 +4,7 @@
  */
 import { NaiveModel, OracleRejection } from '../../models/oracle/naiveModel';
 import { noOperation } from '../../models/oracle/requests';
-import { toBuffer } from '../../src/client/keys';
+import { toBuffer } from '../../src/etcd/client/keys';
 import {
   op,
   type EtcdKeyValue,

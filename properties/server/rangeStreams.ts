@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import fc from 'fast-check';
 import type { KeyValue, RangeStreamResponse } from '../../src/api';
-import { toWire } from '../../src/client/wire';
+import { toWire } from '../../src/etcd/client/wire';
 import { kvHandlers } from '../../src/reference/server/services/kvService';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
 import { assertTrue, assertSame } from '../../models/oracle/assertions';

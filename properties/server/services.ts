@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import type * as api from '../../src/api';
-import { fromWire, toWire } from '../../src/client/wire';
+import { fromWire, toWire } from '../../src/etcd/client/wire';
 import { op } from '../../src/history';
 import {
   decodeCommand,

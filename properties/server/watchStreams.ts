@@ -6,8 +6,8 @@ import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import fc from 'fast-check';
 import { WatchService as definition, type WatchRequest as WireRequest } from '../../src/api';
-import { watchCreateRequest } from '../../src/client/watchStream';
-import { fromWire } from '../../src/client/wire';
+import { watchCreateRequest } from '../../src/etcd/client/watchStream';
+import { fromWire } from '../../src/etcd/client/wire';
 import type {
   StateMachine,
   WatchHub,

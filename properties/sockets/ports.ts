@@ -7,7 +7,7 @@ import { request as httpRequest } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import fc from 'fast-check';
-import { EtcdClient } from '../../src/client';
+import { EtcdClient } from '../../src/etcd/client';
 import { startGrpcServer } from '../../src/reference/server/services';
 import { ChunkingProxy } from '../../src/reference/server/services/testing/chunkingProxy';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { ServedMember } from '../../src/reference/server/testing/servedMember';
-import { FROM_KEY, toBuffer, toText, type EtcdClient } from '../../src/client';
+import { FROM_KEY, toBuffer, toText, type EtcdClient } from '../../src/etcd/client';
 import { untilOk } from '../../src/reference/server/testing/memberCluster';
 import { storedBy, versionsWith } from './testing/versions';
 

@@ -11,7 +11,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { FROM_KEY } from '../../src/client';
+import { FROM_KEY } from '../../src/etcd/client';
 import { untilOk } from '../../src/reference/server/testing/memberCluster';
 import { ServedMember } from '../../src/reference/server/testing/servedMember';
 import { storedBy, versionsWith } from './testing/versions';

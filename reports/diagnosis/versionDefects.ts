@@ -1,5 +1,5 @@
 /** Looks up the version of a live etcd cluster in the table of upstream issues. */
-import type { SharedAdvice } from '../../src/advice';
+import type { SharedAdvice } from '../../src/etcd/advice';
 import { counted } from '../../src/base/helpers/words';
 import { affects, compareVersions, newestReleaseOf, releaseLineOf } from './upstreamIssue';
 import { upstreamIssues } from './upstreamIssues';

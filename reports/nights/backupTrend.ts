@@ -1,6 +1,6 @@
 /** Compares the drills of several nights: does the backup advance, keep its keys, and still fit? */
 import { defineCheck, findingOf, type Check } from '../../models/check';
-import { bytesText, countText } from '../../src/advice/text';
+import { bytesText, countText } from '../../src/etcd/advice/text';
 import { sum } from '../../src/base/helpers/lists';
 import { failed, passed, type CheckResult } from '../checkResults';
 import { groupByNight, type Night } from './nights';

@@ -1,5 +1,5 @@
 /** Draws sparklines by night: of the drills, and of the test volume, which reveals a weak pass. */
-import { bytesText } from '../../src/advice';
+import { bytesText } from '../../src/etcd/advice';
 import { isDrill, timedSteps } from '../drills';
 import type { Nights } from '../nights/nights';
 import type { StoredRun } from '../nights/storedRuns';

@@ -2,7 +2,7 @@
 import type { Metadata, ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
 
 import { TimedBackend } from '../../testing/faultyStores/timedBackend';
-import { isDefault } from '../../../src/client/wire';
+import { isDefault } from '../../../src/etcd/client/wire';
 import { startGrpcServer } from '../../../src/reference/server/services';
 import { CallCounts } from '../../../src/reference/server/services/callCounts';
 import type { Cluster } from '../../targets/target';

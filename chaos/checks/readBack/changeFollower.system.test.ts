@@ -1,5 +1,5 @@
 /** Tests that the watch of all keys survives member restarts and reports compacted changes. */
-import { EtcdClient } from '../../../src/client';
+import { EtcdClient } from '../../../src/etcd/client';
 import { ChangeFollower } from './changeFollower';
 import type { RunningCluster } from '../../targets/target';
 import { etcdProcess } from '../../targets/etcdProcess';

@@ -7,7 +7,7 @@
  * stream resumes after the newest revision seen; a revision's events arrive together, so none is
  * missed or duplicated. A change that is compacted on every member stays unknown.
  */
-import type { EtcdClient, Vocabulary, WatchHandlers, WatchStream } from '../../../src/client';
+import type { EtcdClient, Vocabulary, WatchHandlers, WatchStream } from '../../../src/etcd/client';
 import {
   ChangeCollector,
   FIRST_CHANGE,

@@ -11,8 +11,8 @@ import type {
   WatchHandlers,
   WatchInit,
   WatchStream,
-} from '../../../src/client';
-import { decodeRegister } from '../../../src/client/registerOperations';
+} from '../../../src/etcd/client';
+import { decodeRegister } from '../../../src/etcd/client/registerOperations';
 import type { WatchedChange } from '../../../src/history';
 import {
   rangeOfRun,

@@ -1,5 +1,5 @@
 /** Tests how `compareMembers` tells a diverged member from one that only lags. */
-import type { EtcdClient, Failure } from '../../../src/client';
+import type { EtcdClient, Failure } from '../../../src/etcd/client';
 import { wholeStoreScope } from '../../targets/storeScope';
 import { compareMembers } from './memberComparison';
 

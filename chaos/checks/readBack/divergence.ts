@@ -7,8 +7,8 @@
  * clients' writes and lease expiry only raise its revision, and a busy machine only delays the
  * read, so none of these can cause a false alarm.
  */
-import type { EtcdClient } from '../../../src/client';
-import { HEALTH_KEY } from '../../../src/kubernetes';
+import type { EtcdClient } from '../../../src/etcd/client';
+import { HEALTH_KEY } from '../../../src/etcd/kubernetes';
 import { historyRevision, type StoreScope } from '../../targets/storeScope';
 
 export interface DivergenceOptions {

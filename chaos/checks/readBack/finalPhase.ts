@@ -4,7 +4,7 @@
  * These reads are the last operations of the history, so nothing can hide a lost or phantom write
  * from them.
  */
-import { OperationClient, type EtcdClient } from '../../../src/client';
+import { OperationClient, type EtcdClient } from '../../../src/etcd/client';
 import type { HistoryRecorder } from '../../../src/history';
 import { readChanges, type ChangesRead } from './changeLog';
 import { compareMembers, type MemberComparison, type MemberData } from './memberComparison';

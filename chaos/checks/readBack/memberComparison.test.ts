@@ -1,7 +1,7 @@
 /** Tests that members are compared at one revision despite concurrent writes and compactions. */
-import type { EtcdClient, Failure, RequestOutcome } from '../../../src/client';
+import type { EtcdClient, Failure, RequestOutcome } from '../../../src/etcd/client';
 import type { HashKVResponse } from '../../../src/api';
-import { reasonIn } from '../../../src/client/failureReason';
+import { reasonIn } from '../../../src/etcd/client/failureReason';
 import type { RangeOutput } from '../../../src/history';
 import { compareMembers, type ComparisonOptions } from './memberComparison';
 import { wholeStoreScope } from '../../targets/storeScope';

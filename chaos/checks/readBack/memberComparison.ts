@@ -13,9 +13,9 @@
  * before the compaction, or after a restart that of the remaining data, and 3.4 returns neither. In
  * that case the keys are compared instead.
  */
-import { isUnsupported, type EtcdClient, type Failure } from '../../../src/client';
+import { isUnsupported, type EtcdClient, type Failure } from '../../../src/etcd/client';
 import type { EtcdKeyValue } from '../../../src/history';
-import { HEALTH_KEY } from '../../../src/kubernetes';
+import { HEALTH_KEY } from '../../../src/etcd/kubernetes';
 import { describeDivergence, DivergenceProbe } from './divergence';
 import { describeStoredKeys, type StoredKeys } from './memberDifference';
 import {

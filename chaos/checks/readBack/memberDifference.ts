@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
-import { toBuffer } from '../../../src/client';
+import { toBuffer } from '../../../src/etcd/client';
 import type { EtcdKeyValue } from '../../../src/history';
 
 /** Maps each key to a printable form of its value and revision. */

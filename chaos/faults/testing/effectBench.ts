@@ -2,7 +2,7 @@
  * Fixture for fault effect tests: a running cluster, a client, and the sequence inject, assert,
  * heal, verify. A fault is healed once all members follow one leader and a write succeeds.
  */
-import { EtcdClient } from '../../../src/client';
+import { EtcdClient } from '../../../src/etcd/client';
 import type { Capability, Cluster, RunningCluster } from '../../targets/target';
 import { waitFor } from '../../waits/wait';
 import { untilAllFollowOneLeader, type Fault } from '../fault';

@@ -11,7 +11,7 @@ import {
   type Method,
   type RequestOutcome,
   type RequestOptions,
-} from '../../../src/client';
+} from '../../../src/etcd/client';
 import { pause } from '../../waits/wait';
 import {
   bytes,

@@ -1,7 +1,7 @@
 /** Tests the text form of RPC messages, and that shrinking a message terminates. */
 import fc from 'fast-check';
 import { describeFields } from '../../../models/etcd/etcdDescribe';
-import { plainMessage } from '../../../src/client';
+import { plainMessage } from '../../../src/etcd/client';
 import { rpcs } from './rpcs';
 import { messageTraits, simplerMessages } from './text';
 

@@ -3,7 +3,7 @@
  * of it. Simplifying never removes a required message or name: servers often mishandle those cases,
  * so the result would not be simpler.
  */
-import { isDefault } from '../../../src/client';
+import { isDefault } from '../../../src/etcd/client';
 import { simplerLists } from '../shrink/simplerLists';
 
 /** Number of values in the enum of each field; numbers from this one upwards are invalid. */

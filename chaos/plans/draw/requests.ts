@@ -6,7 +6,7 @@ import * as oracle from '../../../models/oracle/requests';
 import { weighted } from '../../../models/oracle/requests';
 import { MIB } from '../../../src/base/helpers/sizes';
 import { mapFields, op, type TxnOperation } from '../../../src/history';
-import { create, remove, update } from '../../../src/kubernetes/requests';
+import { create, remove, update } from '../../../src/etcd/kubernetes/requests';
 import { rpcs, rpcsByService } from '../calls/rpcs';
 import { extremeMessages, simplerMessages } from '../calls/text';
 import { alarmNames, inspections } from '../format/requestShapes';

@@ -2,7 +2,7 @@
 import { describeFields, describeRequest, describeSpan } from '../../../models/etcd/etcdDescribe';
 import { cached } from '../../../src/base/helpers/cached';
 import { groupBy } from '../../../src/base/helpers/lists';
-import { plainMessage } from '../../../src/client';
+import { plainMessage } from '../../../src/etcd/client';
 import { leavesOf } from '../../../src/history';
 import { abbreviateHuge } from '../calls/text';
 import { faultsAtCalls, isAtMessage, selectsCall, type StepFault } from '../faults/shapes';

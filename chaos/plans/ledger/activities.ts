@@ -1,5 +1,5 @@
 /** The work that a member is doing when a fault hits it. Clients write throughout. */
-import type { RequestOutcome } from '../../../src/client';
+import type { RequestOutcome } from '../../../src/etcd/client';
 import { MIB } from '../../../src/base/helpers/sizes';
 import { startStopped } from '../../faults/healing';
 import { inParallel } from '../../stage';

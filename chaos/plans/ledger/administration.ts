@@ -5,8 +5,8 @@
  */
 import { findingKinds, findingOf } from '../../../models';
 import { AuthService } from '../../../src/api';
-import type { EtcdClient, RequestOptions, RequestOutcome } from '../../../src/client';
-import { mapOutcome } from '../../../src/client/outcome';
+import type { EtcdClient, RequestOptions, RequestOutcome } from '../../../src/etcd/client';
+import { mapOutcome } from '../../../src/etcd/client/outcome';
 import type { Testbed } from './testbed';
 import { comeback } from '../format/kinds';
 

@@ -1,4 +1,4 @@
-import type { EtcdClient } from '../../../src/client';
+import type { EtcdClient } from '../../../src/etcd/client';
 import { op, type EtcdRequest } from '../../../src/history';
 import { Random } from '../../stage/random';
 import type { Read } from '../../stage/writtenState';

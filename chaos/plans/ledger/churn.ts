@@ -7,7 +7,7 @@
  */
 import { findingKinds, findingOf } from '../../../models';
 import { listed, shortened } from '../../../src/base/helpers/words';
-import { prefixEnd, type EtcdClient } from '../../../src/client';
+import { prefixEnd, type EtcdClient } from '../../../src/etcd/client';
 import { leavesOf, op, type EtcdKeyValue, type EtcdRequest } from '../../../src/history';
 import type { Random } from '../../stage/random';
 import type { ProvenFinding } from '../../stage';

@@ -4,7 +4,7 @@
  * Every read of such keys has one right answer, so no linearizability checker is needed. The keys
  * of each round (one attempt of a search) share a prefix, and can be read back in one request.
  */
-import type { EtcdClient, RequestOutcome } from '../../../src/client';
+import type { EtcdClient, RequestOutcome } from '../../../src/etcd/client';
 import { op, type RequestOf } from '../../../src/history';
 import type { Stage } from '../../stage';
 import { pause } from '../../waits/wait';

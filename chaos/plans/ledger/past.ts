@@ -3,7 +3,7 @@
  * life, on both sides of a compaction. A member that rebuilds its state wrongly brings one back.
  */
 import { findingKinds, findingOf } from '../../../models';
-import type { EtcdClient } from '../../../src/client';
+import type { EtcdClient } from '../../../src/etcd/client';
 import { op } from '../../../src/history';
 import type { Random } from '../../stage/random';
 import type { ProvenFinding } from '../../stage';

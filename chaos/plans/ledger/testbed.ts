@@ -1,7 +1,7 @@
 /** A cluster that is reused for many short attempts, and is checked after each of them. */
 import { findingKinds, findingOf } from '../../../models';
 import { MIB } from '../../../src/base/helpers/sizes';
-import type { Failure, Ok, RequestOutcome } from '../../../src/client';
+import type { Failure, Ok, RequestOutcome } from '../../../src/etcd/client';
 import { crashFinding, crashOf } from '../../checks/crash';
 import { membersInState } from '../../faults/fault';
 import { faults } from '../../faults/faults';

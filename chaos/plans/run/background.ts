@@ -1,8 +1,8 @@
 /** The keys that the model does not follow: a cluster's initial keys, and those of a load. */
 import { findingKinds } from '../../../models';
 import { op } from '../../../src/history';
-import { ROOT } from '../../../src/kubernetes';
-import { create } from '../../../src/kubernetes/requests';
+import { ROOT } from '../../../src/etcd/kubernetes';
+import { create } from '../../../src/etcd/kubernetes/requests';
 import { CaseFailure } from './failure';
 import type { Scene } from './scene';
 import { backgroundKeys } from './sender';

@@ -1,5 +1,5 @@
 /** Joins the plans that a cluster has run into one, since a failure may need any of them. */
-import type { Namespace } from '../../../src/client';
+import type { Namespace } from '../../../src/etcd/client';
 import { mapFields } from '../../../src/history';
 import type { Step } from '../format/plan';
 

@@ -3,7 +3,7 @@ import { findingKinds, type FindingKind } from '../../../models';
 import { describeFields, describeKv } from '../../../models/etcd/etcdDescribe';
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import { AuthService, LeaseService, MaintenanceService } from '../../../src/api';
-import { plainMessage, toText } from '../../../src/client';
+import { plainMessage, toText } from '../../../src/etcd/client';
 import { mapFields, op, type EtcdKeyValue, type RequestOf } from '../../../src/history';
 import { abbreviateHuge } from '../calls/text';
 import type { FeatureName } from '../draw/features';

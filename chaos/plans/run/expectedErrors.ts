@@ -1,6 +1,6 @@
 /** The API's errors for each reason to reject a request, and how a store's are matched. */
 import type { RuleChange } from '../../../models/etcd/accessRules';
-import { etcdErrors } from '../../../src/client/etcdErrors';
+import { etcdErrors } from '../../../src/etcd/client/etcdErrors';
 import type { AlarmName } from '../format/requestShapes';
 import type { Reply } from './reply';
 

@@ -2,7 +2,7 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
-import { ROOT } from '../../../src/kubernetes';
+import { ROOT } from '../../../src/etcd/kubernetes';
 import { clientOf } from '../../targets/storeClient';
 import { hasResponse } from '../../stage';
 import { TargetError, type RunningCluster } from '../../targets/target';

@@ -3,8 +3,8 @@
  * endpoints must be quiet on a healthy cluster, and must show an alarm or a lost quorum.
  */
 import { AlarmType, type AlarmMember, type StatusResponse } from '../../../src/api';
-import { reasonIn, type Method } from '../../../src/client';
-import { sendHttp, urlAt, type HttpResponse } from '../../../src/client/http';
+import { reasonIn, type Method } from '../../../src/etcd/client';
+import { sendHttp, urlAt, type HttpResponse } from '../../../src/etcd/client/http';
 import { op } from '../../../src/history';
 import { lastingFaults } from '../faults/shapes';
 import { kinds } from '../format/kinds';

@@ -1,5 +1,5 @@
 /** Other clients write to a live cluster, so a member may be behind the start of a plan. */
-import type { EtcdClient, Namespace } from '../../../src/client';
+import type { EtcdClient, Namespace } from '../../../src/etcd/client';
 import { mapFields, op } from '../../../src/history';
 import { limitsOf } from '../format/flags';
 import type { Request } from '../format/plan';

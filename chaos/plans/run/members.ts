@@ -1,8 +1,8 @@
 /** The faults and roles of the members in a case, and the steps that change them. */
 import { findingKinds } from '../../../models';
 import { listed } from '../../../src/base/helpers/words';
-import { ROOT } from '../../../src/kubernetes';
-import { update } from '../../../src/kubernetes/requests';
+import { ROOT } from '../../../src/etcd/kubernetes';
+import { update } from '../../../src/etcd/kubernetes/requests';
 import type { BuiltState } from '../../../src/base/disk/crashState';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';

@@ -5,7 +5,7 @@
 import { findingKinds } from '../../../models';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { op, type OutputOf } from '../../../src/history';
-import { create } from '../../../src/kubernetes/requests';
+import { create } from '../../../src/etcd/kubernetes/requests';
 import { faultsHealedBy } from '../faults/shapes';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';

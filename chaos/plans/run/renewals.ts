@@ -1,5 +1,5 @@
 /** One keep-alive stream, whose responses a case awaits one at a time. */
-import type { KeepAliveStream, RequestOptions } from '../../../src/client';
+import type { KeepAliveStream, RequestOptions } from '../../../src/etcd/client';
 import { pause } from '../../waits/wait';
 import type { Request } from '../format/plan';
 import type { Reply } from './reply';

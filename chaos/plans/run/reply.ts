@@ -1,5 +1,5 @@
 /** The outcome of a request, sorted by what it proves. */
-import type { FailureCode } from '../../../src/client';
+import type { FailureCode } from '../../../src/etcd/client';
 
 export type Reply<T = object> =
   | { readonly type: 'served'; readonly value: T; readonly revision: number }

@@ -2,7 +2,7 @@
 import { findingKinds, type FindingKind } from '../../../models';
 import { describeOutput } from '../../../models/etcd/etcdDescribe';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
-import type { Namespace } from '../../../src/client';
+import type { Namespace } from '../../../src/etcd/client';
 import { kvsOf, leavesOf, type EtcdKeyValue, type EtcdOutput } from '../../../src/history';
 import { correctLease, correctOutput, denial, type Correct } from '../../reproduce/correct';
 import { Undecided } from '../../stage';

@@ -2,7 +2,7 @@
 import { basename, dirname, join } from 'node:path';
 
 import { releaseLineOf } from '../../../reports/diagnosis/upstreamIssue';
-import { isBefore } from '../../../src/advice';
+import { isBefore } from '../../../src/etcd/advice';
 import { restore, restoreToolFor } from '../../rehearsal/restore';
 import { Unsupported } from '../../stage';
 import { isNotCapable, TargetError, type RunningCluster } from '../../targets/target';

@@ -1,8 +1,8 @@
 /** What all parts of a running case share: its cluster, its sender, its trace and its waits. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type { ResponseHeader } from '../../../src/api';
-import type { Method } from '../../../src/client';
-import type { WireTap } from '../../../src/client/wireTap';
+import type { Method } from '../../../src/etcd/client';
+import type { WireTap } from '../../../src/etcd/client/wireTap';
 import { op, type EtcdRequest } from '../../../src/history';
 import { crashOf } from '../../checks/crash';
 import type { Correct } from '../../reproduce/correct';

@@ -1,6 +1,6 @@
 /** The sender reports two deviations of etcd, but not the correct responses that resemble them. */
 import { AlarmRequest_AlarmAction, AlarmType, type AlarmRequest } from '../../../src/api';
-import type { EtcdClient, RequestOptions, RequestOutcome } from '../../../src/client';
+import type { EtcdClient, RequestOptions, RequestOutcome } from '../../../src/etcd/client';
 import { op } from '../../../src/history';
 import { Sender } from './sender';
 

@@ -23,10 +23,10 @@ import {
   type Namespace,
   type RequestOptions,
   type RequestOutcome,
-} from '../../../src/client';
-import { getsProgressRequests } from '../../../src/client/progressSupport';
-import { withoutOffset } from '../../../src/client/keys';
-import { mapOutcome } from '../../../src/client/outcome';
+} from '../../../src/etcd/client';
+import { getsProgressRequests } from '../../../src/etcd/client/progressSupport';
+import { withoutOffset } from '../../../src/etcd/client/keys';
+import { mapOutcome } from '../../../src/etcd/client/outcome';
 import { mapFields, op, type EtcdRequest, type OutputOf } from '../../../src/history';
 import { hasResponse } from '../../stage';
 import { rpcs } from '../calls/rpcs';

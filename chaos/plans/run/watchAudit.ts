@@ -5,7 +5,7 @@
 import type { FindingKind } from '../../../models';
 import { checkWatches } from '../../../models/rules/watch';
 import type { WatchResponse } from '../../../src/api';
-import { FROM_KEY, toText } from '../../../src/client';
+import { FROM_KEY, toText } from '../../../src/etcd/client';
 import type { WatchResponse as LoggedResponse } from '../../../src/history';
 import { violation, watchMark, type FailVerdict } from '../../stage';
 

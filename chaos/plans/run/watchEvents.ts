@@ -5,7 +5,7 @@ import type { NaiveModel, OracleEvent } from '../../../models/oracle/naiveModel'
 import { traitsOfMissingPrevious } from '../../../models/rules/missingPrevious';
 import { counted } from '../../../src/base/helpers/words';
 import { covers, type EtcdKeyValue } from '../../../src/history';
-import { reasonIn } from '../../../src/client';
+import { reasonIn } from '../../../src/etcd/client';
 import { correctEvents, type Correct } from '../../reproduce/correct';
 import { Undecided } from '../../stage';
 import type { Symptom } from '../format/symptoms';

@@ -9,7 +9,7 @@ import {
   type RequestOutcome,
   type WatchEnd,
   type WatchStream,
-} from '../../../src/client';
+} from '../../../src/etcd/client';
 import { op, mapFields } from '../../../src/history';
 import { pauseResponsively } from '../../waits/wait';
 import { WatchAudit } from './watchAudit';

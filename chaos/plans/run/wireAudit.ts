@@ -5,8 +5,8 @@
 import { describeFields } from '../../../models/etcd/etcdDescribe';
 import type { ResponseHeader } from '../../../src/api';
 import { capitalized, shortened } from '../../../src/base/helpers/words';
-import { plainMessage } from '../../../src/client';
-import type { WireTap } from '../../../src/client/wireTap';
+import { plainMessage } from '../../../src/etcd/client';
+import type { WireTap } from '../../../src/etcd/client/wireTap';
 import { rpcs } from '../calls/rpcs';
 import { kinds } from '../format/kinds';
 import type { Step } from '../format/plan';

@@ -2,7 +2,7 @@
 import { findingKinds } from '../../../models';
 import { changeSections } from '../../../reports/changeText';
 import { op } from '../../../src/history';
-import { create } from '../../../src/kubernetes/requests';
+import { create } from '../../../src/etcd/kubernetes/requests';
 import { requestsFinding } from '../../searches/requests/findings';
 import { hasFault, restart, type Plan, type Step } from '../format/plan';
 import { parsePlan } from '../format/planFile';

@@ -1,8 +1,8 @@
 /** Sends the requests that prepare and inspect a cluster, as root once authentication is on. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type { AuthenticateResponse } from '../../../src/api';
-import type { RawClient } from '../../../src/client/rawClient';
-import type { WireCall } from '../../../src/client/wireTap';
+import type { RawClient } from '../../../src/etcd/client/rawClient';
+import type { WireCall } from '../../../src/etcd/client/wireTap';
 import { Undecided } from '../../stage';
 import { waitForService } from '../../waits/service';
 import { outcomeOf } from '../observe';

@@ -1,7 +1,7 @@
 /** One form of one RPC, and how several of them are sent at once. */
 import { allRpcs, type Rpc } from '../../../src/api/schema';
 import { sum } from '../../../src/base/helpers/lists';
-import type { RawCall } from '../../../src/client/rawClient';
+import type { RawCall } from '../../../src/etcd/client/rawClient';
 import { pause, pollUntil } from '../../waits/wait';
 import { keyOf, type Fact, type Recording, type Seen } from '../facts';
 import { formsOf, type Form } from './forms';

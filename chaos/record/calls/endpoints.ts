@@ -1,6 +1,6 @@
 /** Records the metrics and the health endpoints of a member. */
-import { sendHttp, urlAt } from '../../../src/client/http';
-import type { RawClient } from '../../../src/client/rawClient';
+import { sendHttp, urlAt } from '../../../src/etcd/client/http';
+import type { RawClient } from '../../../src/etcd/client/rawClient';
 import type { Fact, Seen } from '../facts';
 import { withoutNumbers } from '../observe';
 

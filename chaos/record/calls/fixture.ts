@@ -6,13 +6,13 @@
  */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type * as api from '../../../src/api';
-import type { WireCall } from '../../../src/client/wireTap';
+import type { WireCall } from '../../../src/etcd/client/wireTap';
 import { abridged, seenIn, SET, type Rewrite } from '../observe';
 import type { Admin } from './admin';
 import type { Json } from './forms';
 import { base64, leases, PASSWORD, writes, type Placeholder } from './samples';
 import { allRpcs } from '../../../src/api/schema';
-import type { RawClient } from '../../../src/client/rawClient';
+import type { RawClient } from '../../../src/etcd/client/rawClient';
 import type { Seen } from '../facts';
 
 /** The kinds of data, in the order in which they are restored. */

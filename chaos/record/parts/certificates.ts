@@ -2,9 +2,9 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 
-import type { TlsOptions } from '../../../src/client';
-import { sendHttp, urlAt } from '../../../src/client/http';
-import { RawClient } from '../../../src/client/rawClient';
+import type { TlsOptions } from '../../../src/etcd/client';
+import { sendHttp, urlAt } from '../../../src/etcd/client/http';
+import { RawClient } from '../../../src/etcd/client/rawClient';
 import { MemberCrash } from '../../stage';
 import { CertificateAuthority, MEMBER_NAME } from '../../targets/certificates';
 import { PortReservation } from '../../targets/freePorts';

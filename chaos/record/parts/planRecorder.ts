@@ -2,7 +2,7 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type { WatchResponse } from '../../../src/api';
 import { groupBy, sum } from '../../../src/base/helpers/lists';
-import { collectingTap, type WireCall } from '../../../src/client/wireTap';
+import { collectingTap, type WireCall } from '../../../src/etcd/client/wireTap';
 import { hasFault, requestOf, type Plan } from '../../plans/format/plan';
 import { describePlanned } from '../../plans/format/traits';
 import { mayWrite } from '../../plans/run/expected';

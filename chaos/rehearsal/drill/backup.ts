@@ -8,7 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 
-import { bytesText } from '../../../src/advice';
+import { bytesText } from '../../../src/etcd/advice';
 import { MIB } from '../../../src/base/helpers/sizes';
 import { findOnPath } from '../../targets/etcdProcess';
 import { programEnvironment } from '../../targets/programEnvironment';

@@ -4,7 +4,7 @@ import type { Category } from '../../../models/check';
 import { inconclusive, type CheckResult } from '../../../reports';
 import { timedSteps, type DrillFigures, type TimedStep } from '../../../reports/drills';
 import { formatSeconds } from '../../../reports/runReport';
-import { bytesText } from '../../../src/advice';
+import { bytesText } from '../../../src/etcd/advice';
 import { decided } from '../../runners/scenario';
 
 export type StepName = TimedStep | 'data';

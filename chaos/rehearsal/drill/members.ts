@@ -7,7 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 
-import { isBefore } from '../../../src/advice';
+import { isBefore } from '../../../src/etcd/advice';
 import { GIB, MIB } from '../../../src/base/helpers/sizes';
 import type { VersionedBinary } from '../../targets/binaryVersions';
 import type { DataLocation } from '../../targets/clusterOptions';

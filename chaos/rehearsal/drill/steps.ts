@@ -4,7 +4,7 @@ import {
   metricsUrl,
   type EtcdClient,
   type RequestOutcome,
-} from '../../../src/client';
+} from '../../../src/etcd/client';
 import { crashesIn } from '../../checks/crash';
 import { wipeAndRejoin } from '../../faults/adminFaults';
 import type { Fault } from '../../faults/fault';

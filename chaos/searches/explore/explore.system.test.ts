@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { withProgram } from '../../../src/client/testing/withProgram';
+import { withProgram } from '../../../src/etcd/client/testing/withProgram';
 import { op } from '../../../src/history';
 import { storedBy, versionsWith } from '../../../properties/stored/testing/versions';
 import type { MakeCluster } from '../../stage';

@@ -4,7 +4,7 @@
  * case about once in a hundred, and a short run sends fewer than that.
  */
 import fc from 'fast-check';
-import { plainMessage } from '../../../src/client';
+import { plainMessage } from '../../../src/etcd/client';
 import type { Sequence } from '../../plans/draw/sequences';
 import { rpcs } from '../../plans/calls/rpcs';
 import { extremeMessages, messageTraits, simplerMessages } from '../../plans/calls/text';

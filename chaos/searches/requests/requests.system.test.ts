@@ -14,7 +14,7 @@ import {
   type StoreDefect,
 } from '../../testing/faultyStores/faultyStore';
 import { withRevision } from '../../testing/faultyStores/namedDefect';
-import { EtcdClient } from '../../../src/client';
+import { EtcdClient } from '../../../src/etcd/client';
 import { stubCluster } from '../../stage/testing';
 import { findOnPath } from '../../targets/etcdProcess';
 import { planOf } from './plans';

@@ -5,7 +5,7 @@
  * the rest.
  */
 
-import { fetchMetrics, metricsUrl } from '../../../src/client';
+import { fetchMetrics, metricsUrl } from '../../../src/etcd/client';
 import type { RunningCluster } from '../../targets/target';
 import { wholeLog } from '../../targets/logFiles';
 

@@ -1,6 +1,6 @@
 /** Takes one sample of a member's Prometheus metrics. */
-import { scrapeOf, type Scrape } from '../../../src/advice';
-import { fetchMetrics, type TlsOptions } from '../../../src/client';
+import { scrapeOf, type Scrape } from '../../../src/etcd/advice';
+import { fetchMetrics, type TlsOptions } from '../../../src/etcd/client';
 
 const TIMEOUT_MS = 5_000;
 

@@ -7,7 +7,7 @@
  * that is impossible, the disruption follows a delay, and a pass says that it has no proof.
  */
 import { findingKinds } from '../../../models';
-import { isUnsupported, type RequestOutcome } from '../../../src/client';
+import { isUnsupported, type RequestOutcome } from '../../../src/etcd/client';
 import { FileCallTrap } from '../../faults/fileCallTrap';
 import type { FileCall } from '../../targets/intercepted';
 import { Undecided, Unsupported, withoutProof, type TestVerdict, type Stage } from '../../stage';

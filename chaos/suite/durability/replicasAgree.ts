@@ -1,6 +1,6 @@
 /** Checks after overlapping faults that all members have the same, complete data. */
 import { findingKinds, type FindingKind } from '../../../models';
-import { prefixEnd } from '../../../src/client';
+import { prefixEnd } from '../../../src/etcd/client';
 import {
   violation,
   pass,

@@ -1,5 +1,5 @@
 /** Keys with a lease, and the time until which their renewals guarantee them. */
-import type { RequestOptions } from '../../../src/client';
+import type { RequestOptions } from '../../../src/etcd/client';
 import type { LeaseGrantOutput } from '../../../src/history';
 import { Unsupported, type StepMark, type Stage } from '../../stage';
 

@@ -1,4 +1,4 @@
-import { EtcdClient } from '../../../src/client';
+import { EtcdClient } from '../../../src/etcd/client';
 import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';

@@ -1,6 +1,6 @@
 /** Tests that a lease is gone on every member once its revocation has been acknowledged. */
 import { checkLeases } from '../../../models/rules/leases';
-import { isUnsupported } from '../../../src/client';
+import { isUnsupported } from '../../../src/etcd/client';
 import { op, type OutputOf } from '../../../src/history';
 import {
   inParallel,

@@ -1,6 +1,6 @@
 /** Faults that are each harmless must not stop the store when they keep recurring. */
 import { findingKinds } from '../../../models';
-import type { RequestOutcome } from '../../../src/client';
+import type { RequestOutcome } from '../../../src/etcd/client';
 import { pass, Undecided, violation, watchMark, type Stage, type TestVerdict } from '../../stage';
 import { WORK_LIMIT_MS, stalls, STALL_SECONDS } from '../responsiveWait';
 import { needsThreeMembers, type Situation } from '../../runners/situation';

@@ -1,5 +1,5 @@
 /** Checks lock clients against the lock rules, on a correct store and on a faulty one. */
-import { EtcdClient } from '../../../src/client';
+import { EtcdClient } from '../../../src/etcd/client';
 import { startGrpcServer, type ReadView } from '../../../src/reference/server/services';
 import { SoloBackend } from '../../../src/reference/server/services/testing/soloBackend';
 import { Random } from '../../stage/random';

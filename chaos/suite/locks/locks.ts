@@ -5,7 +5,7 @@
  */
 import { checkFencing } from '../../../models';
 import { ElectionService, LockService } from '../../../src/api';
-import type { EtcdClient } from '../../../src/client';
+import type { EtcdClient } from '../../../src/etcd/client';
 import { op, type Operation } from '../../../src/history';
 import type { Random } from '../../stage/random';
 import { violation, pass, noVerdict, type TestVerdict } from '../../stage';

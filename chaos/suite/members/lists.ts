@@ -1,7 +1,7 @@
 /** Linearizable member lists while the membership changes and members fail. */
 import { checkMembership } from '../../../models/rules/membership';
 import type { Member } from '../../../src/api';
-import type { Ok, RequestOutcome } from '../../../src/client';
+import type { Ok, RequestOutcome } from '../../../src/etcd/client';
 import type { HistoryRecorder, MemberListOutput } from '../../../src/history';
 import { violation, pass, Unsupported, type Stage } from '../../stage';
 import type { Situation } from '../../runners/situation';

@@ -1,6 +1,6 @@
 /** Situations in which members are added, updated and removed. */
 import { ClusterService, type Member } from '../../../src/api';
-import type { RequestOutcome } from '../../../src/client';
+import type { RequestOutcome } from '../../../src/etcd/client';
 import {
   violation,
   pass,

@@ -1,7 +1,12 @@
 /** Tests how a member responds while it is partitioned, or removed without knowing it. */
 import type { FindingKind } from '../../../models';
 import { AuthService, ElectionService, type Member } from '../../../src/api';
-import { toBuffer, toText, type RequestOutcome, type RequestOptions } from '../../../src/client';
+import {
+  toBuffer,
+  toText,
+  type RequestOutcome,
+  type RequestOptions,
+} from '../../../src/etcd/client';
 import { op } from '../../../src/history';
 import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
 import { TargetError } from '../../targets/target';

@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Etcdctl } from '../../../src/client/testing/etcdctl';
-import { withProgram } from '../../../src/client/testing/withProgram';
+import { Etcdctl } from '../../../src/etcd/client/testing/etcdctl';
+import { withProgram } from '../../../src/etcd/client/testing/withProgram';
 import type { RunningCluster } from '../../targets/target';
 import { etcdProcess, findOnPath } from '../../targets/etcdProcess';
 import { referenceProcess } from '../../targets/referenceProcess';

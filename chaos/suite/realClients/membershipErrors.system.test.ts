@@ -1,6 +1,6 @@
 /** A real etcd and the reference store must reject the same membership changes alike. */
 import { ClusterService, type Member as WireMember } from '../../../src/api';
-import { EtcdClient, type RequestOutcome } from '../../../src/client';
+import { EtcdClient, type RequestOutcome } from '../../../src/etcd/client';
 import type { Cluster, RunningCluster } from '../../targets/target';
 import { etcdProcess } from '../../targets/etcdProcess';
 import { referenceProcess } from '../../targets/referenceProcess';

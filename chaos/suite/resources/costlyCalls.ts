@@ -5,7 +5,7 @@ import {
   LockService,
   MaintenanceService,
 } from '../../../src/api';
-import { toBuffer, type EtcdClient, type RequestOutcome } from '../../../src/client';
+import { toBuffer, type EtcdClient, type RequestOutcome } from '../../../src/etcd/client';
 import { op, type RangeInput } from '../../../src/history';
 import type { WatchCounter } from '../watches/watchCounter';
 

@@ -1,6 +1,6 @@
 /** Reads the gauges that a member exposes at /metrics. */
-import type { Scrape } from '../../../src/advice';
-import { metricsUrl, HttpTimeout } from '../../../src/client';
+import type { Scrape } from '../../../src/etcd/advice';
+import { metricsUrl, HttpTimeout } from '../../../src/etcd/client';
 import { Undecided, Unsupported, type Stage } from '../../stage';
 import { scrapeMetrics } from '../../stage/gauges/scrapeMetrics';
 

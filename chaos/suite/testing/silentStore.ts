@@ -1,5 +1,5 @@
 /** A stub store that accepts all faults but gives no useful response, so nothing may pass on it. */
-import type { EtcdClient } from '../../../src/client';
+import type { EtcdClient } from '../../../src/etcd/client';
 import { stubStatus } from '../../stage/testing';
 import { capabilities, type Cluster, type RunningCluster } from '../../targets/target';
 

@@ -1,6 +1,6 @@
 /** Tests an `EventReader` whose connection to a healthy member breaks. */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
-import type { EtcdClient } from '../../../src/client';
+import type { EtcdClient } from '../../../src/etcd/client';
 import { clientOf } from '../../targets/storeClient';
 import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';

@@ -4,7 +4,7 @@
  * ping times out on a busy machine. The reader then resumes after the last event, like a real
  * client; only events missing after that are lost.
  */
-import type { EtcdClient, WatchInit, WatchStream } from '../../../src/client';
+import type { EtcdClient, WatchInit, WatchStream } from '../../../src/etcd/client';
 import type { Stage } from '../../stage';
 import { untilIdle } from '../../stage/untilIdle';
 import { storeClient } from '../../targets/storeClient';

@@ -1,7 +1,7 @@
 /** Watch streams for tests, which record each message in arrival order. */
 import { findingKinds } from '../../../models';
 import type { WatchResponse } from '../../../src/api';
-import { FROM_KEY, type WatchInit, type WatchStream } from '../../../src/client';
+import { FROM_KEY, type WatchInit, type WatchStream } from '../../../src/etcd/client';
 import {
   hasResponse,
   violation,

@@ -1,6 +1,6 @@
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { WatchRequest, WatchResponse, WatchService } from '../../../src/api';
-import { EtcdClient } from '../../../src/client';
+import { EtcdClient } from '../../../src/etcd/client';
 import { anonymousMiB } from '../../stage/gauges/memorySampler';
 import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';

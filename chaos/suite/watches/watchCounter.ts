@@ -1,6 +1,6 @@
 /** A watch stream for tens of thousands of watches, which records nothing and never polls. */
 import type { WatchResponse } from '../../../src/api';
-import type { RequestOutcome, WatchInit, WatchStream } from '../../../src/client';
+import type { RequestOutcome, WatchInit, WatchStream } from '../../../src/etcd/client';
 import { Undecided, type Stage } from '../../stage';
 
 const LIMIT_MS = 30_000;

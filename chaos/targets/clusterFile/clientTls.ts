@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { createSecureContext } from 'node:tls';
 
-import type { TlsOptions } from '../../../src/client';
+import type { TlsOptions } from '../../../src/etcd/client';
 import { ClusterFileError } from './fieldReader';
 
 /** The fields have the names of etcdctl's flags. A path is relative to the cluster file. */

@@ -11,7 +11,7 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 import { parseDocument, Scalar, visit } from 'yaml';
 
 import { groupBy } from '../../../src/base/helpers/lists';
-import type { TlsOptions } from '../../../src/client';
+import type { TlsOptions } from '../../../src/etcd/client';
 import { noteCredentials, noteVariables } from '../../../src/base/runtime/secrets';
 import { readText } from '../../../src/base/runtime/textFile';
 import type { Cluster } from '../target';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FaultyStore } from '../../testing/faultyStores/faultyStore';
-import { EtcdClient } from '../../../src/client';
+import { EtcdClient } from '../../../src/etcd/client';
 import type { CheckResult } from '../../../reports';
 import type { ClusterTest } from '../../stage';
 import { runChaos, runUnderFaults } from '../../runners/underFaults';

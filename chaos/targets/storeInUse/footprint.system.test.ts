@@ -1,9 +1,9 @@
 /** Tests that a run leaves no data behind, however it ended, and changes no other data. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { EtcdClient } from '../../../src/client';
-import { EtcdProcess } from '../../../src/client/testing/etcdProcess';
-import { withProgram } from '../../../src/client/testing/withProgram';
+import { EtcdClient } from '../../../src/etcd/client';
+import { EtcdProcess } from '../../../src/etcd/client/testing/etcdProcess';
+import { withProgram } from '../../../src/etcd/client/testing/withProgram';
 import { waitFor } from '../../waits/wait';
 import { Footprint } from './footprint';
 

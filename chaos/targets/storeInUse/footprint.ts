@@ -5,7 +5,7 @@
  * heartbeat key, `alive`, is attached to a lease that the run renews, so the next run can detect
  * and remove what a killed run left. A marker key protects application keys with similar names.
  */
-import { EtcdClient, prefixEnd, type EtcdClientOptions } from '../../../src/client';
+import { EtcdClient, prefixEnd, type EtcdClientOptions } from '../../../src/etcd/client';
 import { op, type EtcdKeyValue, type EtcdRequest, type OutputOf } from '../../../src/history';
 import { ResponsiveTime } from '../../waits/clock';
 import { pause } from '../../waits/wait';

@@ -3,7 +3,12 @@
  * Status since 3.6, and at `/metrics` in every version. Without either, the smallest common quota
  * that fits the database is assumed.
  */
-import { fetchMetrics, metricsUrl, type EtcdClient, type TlsOptions } from '../../../src/client';
+import {
+  fetchMetrics,
+  metricsUrl,
+  type EtcdClient,
+  type TlsOptions,
+} from '../../../src/etcd/client';
 import { GIB } from '../../../src/base/helpers/sizes';
 
 /** etcd's default quota, and the values that operators commonly raise it to. */

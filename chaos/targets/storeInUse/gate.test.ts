@@ -1,7 +1,7 @@
 /** Tests which requests may reach a live cluster, with an allowed and a rejected case per rule. */
 import { KVService, LeaseService, MaintenanceService, WatchService } from '../../../src/api';
-import { toWire } from '../../../src/client';
-import { watchCreateRequest } from '../../../src/client/watchStream';
+import { toWire } from '../../../src/etcd/client';
+import { watchCreateRequest } from '../../../src/etcd/client/watchStream';
 import { op, type TxnOperation } from '../../../src/history';
 import { Allowance, intrusionNames, type Intrusion } from './allowance';
 import { StoreGate } from './gate';

@@ -16,7 +16,7 @@ import {
   type Interval,
   type RequestUsage,
   type RequestGate,
-} from '../../../src/client';
+} from '../../../src/etcd/client';
 import type { Allowance, Intrusion } from './allowance';
 import type { RunLeases } from './runLeases';
 

@@ -1,6 +1,6 @@
 import { KVService, LeaseService, MaintenanceService, WatchService } from '../../../src/api';
-import { FROM_KEY, toBuffer, toWire, type Keyed } from '../../../src/client';
-import { watchCreateRequest } from '../../../src/client/watchStream';
+import { FROM_KEY, toBuffer, toWire, type Keyed } from '../../../src/etcd/client';
+import { watchCreateRequest } from '../../../src/etcd/client/watchStream';
 import type { RangeInput } from '../../../src/history';
 import { ReadOnlyGate } from './readOnlyGate';
 

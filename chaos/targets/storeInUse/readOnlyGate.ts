@@ -10,7 +10,7 @@ import {
   type RangeRequest,
   type WatchRequest,
 } from '../../../src/api';
-import type { Admission, RequestGate } from '../../../src/client';
+import type { Admission, RequestGate } from '../../../src/etcd/client';
 
 export const PAGE_KEYS_MAX = 1_000n;
 const harmlessCalls = new Set([MaintenanceService.status.path, '/etcdserverpb.Auth/Authenticate']);

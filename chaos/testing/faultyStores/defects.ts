@@ -1,7 +1,7 @@
 /** Fake stores with a defect, each with the check that it must fail, or with a missing feature. */
 import { status } from '@grpc/grpc-js';
 import type { RangeRequest, TxnResponse } from '../../../src/api';
-import { toWire } from '../../../src/client';
+import { toWire } from '../../../src/etcd/client';
 import type { ResponseWithHeader, StoreDefect } from './faultyStore';
 import { forKubernetesOnly, kubernetesDefects } from './kubernetesDefects';
 import { everyNth, header, defineDefect, withRevision, type NamedDefect } from './namedDefect';

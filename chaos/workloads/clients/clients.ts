@@ -6,7 +6,7 @@
  * continues as a new process, since the old operation may still take effect at any time and a
  * process has at most one open operation.
  */
-import { OperationClient } from '../../../src/client';
+import { OperationClient } from '../../../src/etcd/client';
 import { hasResponse } from '../../../reports';
 import { storeClient } from '../../targets/storeClient';
 import { pause } from '../../waits/wait';

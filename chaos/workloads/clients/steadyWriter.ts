@@ -1,7 +1,7 @@
 /** A client that writes continuously, to measure how long writes stall. */
 import { ResponsiveTime } from '../../waits/clock';
 import { pause } from '../../waits/wait';
-import type { EtcdClient } from '../../../src/client';
+import type { EtcdClient } from '../../../src/etcd/client';
 
 const WRITE_LIMIT_MS = 1_000;
 const WRITE_PAUSE_MS = 5;

@@ -6,7 +6,7 @@
  * A watch's responses are recorded when it ends. The last watches stay open after the workload: a
  * watch that survived the faults must eventually deliver every event.
  */
-import { FROM_KEY } from '../../../src/client';
+import { FROM_KEY } from '../../../src/etcd/client';
 import type { WatchFilter, WatchLog, WatchRequest } from '../../../src/history';
 import { historyRevision } from '../../targets/storeScope';
 import { pause } from '../../waits/wait';

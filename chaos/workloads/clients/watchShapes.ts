@@ -1,5 +1,5 @@
 /** Converts watch stream responses to the history format. */
-import { fromInt64, type WatchHandlers } from '../../../src/client';
+import { fromInt64, type WatchHandlers } from '../../../src/etcd/client';
 import type { WatchEvent, WatchResponse } from '../../../src/history';
 import { keyIn, historyRevision, type StoreScope } from '../../targets/storeScope';
 

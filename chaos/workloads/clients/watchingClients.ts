@@ -5,7 +5,7 @@ import {
   type WatchHandlers,
   type WatchInit,
   type WatchStream,
-} from '../../../src/client';
+} from '../../../src/etcd/client';
 import type { WatchRequest, WatchResponse, HistoryRecorder, WatchLog } from '../../../src/history';
 import type { Random } from '../../stage/random';
 import { storeClient } from '../../targets/storeClient';

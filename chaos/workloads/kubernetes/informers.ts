@@ -1,12 +1,12 @@
 /**
  * Kubernetes informers on a real store. Each lists a resource, watches it, and resumes or relists
- * as needed (`src/kubernetes/informer.ts`). Some restart at random, like an apiserver. Half of them
+ * as needed (`src/etcd/kubernetes/informer.ts`). Some restart at random, like an apiserver. Half of them
  * act as watch caches, which request progress notifications for waiting lists. An extra informer
  * watches the key in which Kubernetes records the compacted revision.
  */
-import { OperationClient } from '../../../src/client';
-import { getsProgressRequests } from '../../../src/client/progressSupport';
-import { WatchReader } from '../../../src/client/watchReader';
+import { OperationClient } from '../../../src/etcd/client';
+import { getsProgressRequests } from '../../../src/etcd/client/progressSupport';
+import { WatchReader } from '../../../src/etcd/client/watchReader';
 import type { RecordedCompletion, WatchLog } from '../../../src/history';
 import {
   COMPACTION_KEY,
@@ -14,7 +14,7 @@ import {
   resourceRange,
   resources,
   shortenValue,
-} from '../../../src/kubernetes';
+} from '../../../src/etcd/kubernetes';
 import { pause } from '../../waits/wait';
 import {
   Watcher,

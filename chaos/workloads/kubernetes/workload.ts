@@ -1,6 +1,6 @@
 /**
  * The requests that the Kubernetes apiserver sends: concurrent writers, readers and compactors, and
- * informers that list and watch (see `src/kubernetes`). Two compactors compete if compaction is
+ * informers that list and watch (see `src/etcd/kubernetes`). Two compactors compete if compaction is
  * allowed; otherwise they only read. The workload sends only requests that Kubernetes sends, and
  * checks only guarantees that Kubernetes relies on.
  */
@@ -13,7 +13,7 @@ import {
   ObjectWriter,
   type Draw,
   type KubernetesClient,
-} from '../../../src/kubernetes';
+} from '../../../src/etcd/kubernetes';
 import type { GeneratorOptions, Workload } from '../workload';
 import { Informers } from './informers';
 

@@ -13,9 +13,9 @@ import {
   type RequestOptions,
   type OperationRequest,
   type RequestOutcome,
-} from '../../../src/client';
-import { exchange } from '../../../src/client/exchange';
-import { fromInt64 } from '../../../src/client/wire';
+} from '../../../src/etcd/client';
+import { exchange } from '../../../src/etcd/client/exchange';
+import { fromInt64 } from '../../../src/etcd/client/wire';
 import {
   HistoryRecorder,
   op,
@@ -25,7 +25,7 @@ import {
   type WatchEvent,
   type WatchResponse,
 } from '../../../src/history';
-import { shortenValue } from '../../../src/kubernetes';
+import { shortenValue } from '../../../src/etcd/kubernetes';
 import { distortionsFor, distortField, type Distortion } from './distortions';
 
 export interface DistortedRunPlan {

@@ -1,6 +1,6 @@
 /** Distortions that make a response wrong but keep its type, so any gRPC server could send it. */
 import fc from 'fast-check';
-import { fromInt64 } from '../../../src/client';
+import { fromInt64 } from '../../../src/etcd/client';
 import type { EtcdKeyValue, EtcdOutput } from '../../../src/history';
 
 export interface Distortion {

@@ -1,9 +1,9 @@
 /** Collects the certificates that a client can see: those of the members, their CAs and its own. */
 import { X509Certificate } from 'node:crypto';
 import { connect, type DetailedPeerCertificate } from 'node:tls';
-import type { Certificate } from '../../advice';
+import type { Certificate } from '../../etcd/advice';
 import { bareHost } from '../../base/helpers/hosts';
-import { metricsUrl, type TlsOptions } from '../../client';
+import { metricsUrl, type TlsOptions } from '../../etcd/client';
 
 const HANDSHAKE_LIMIT_MS = 5_000;
 

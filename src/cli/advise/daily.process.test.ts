@@ -12,7 +12,7 @@ import { makeCertificates } from '../../../chaos/targets/certificates';
 import { certificatesOf } from './certificates';
 
 const PROGRAM = join(__dirname, '../../../dist/src/cli/main.js');
-const RECORDED = readFileSync(join(__dirname, '../../advice/testing/idle-3.4.23.txt'), 'utf8');
+const RECORDED = readFileSync(join(__dirname, '../../etcd/advice/testing/idle-3.4.23.txt'), 'utf8');
 const METRICS = `${RECORDED.split('# look at ')[1]}etcd_server_has_leader 1\n`;
 
 async function listen(server: Server): Promise<string> {

@@ -15,10 +15,10 @@ import {
   type Scrape,
   type StoredKey,
   type WriteSummary,
-} from '../../advice';
+} from '../../etcd/advice';
 import type { KeyValue } from '../../api';
 import { MIB } from '../../base/helpers/sizes';
-import { FROM_KEY, toWire, type EtcdClient } from '../../client';
+import { FROM_KEY, toWire, type EtcdClient } from '../../etcd/client';
 import { expectedMsOf, ReadError, ThrottledReader } from './throttledReader';
 import { RECENT_REVISIONS_MAX } from './searchGate';
 

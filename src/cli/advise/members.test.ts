@@ -1,4 +1,4 @@
-import type { EtcdClient } from '../../client';
+import type { EtcdClient } from '../../etcd/client';
 import { readClusterStatus } from './members';
 
 it.each([

@@ -5,9 +5,9 @@ import {
   type MissingMember,
   type Scrape,
   type StoreStatus,
-} from '../../advice';
+} from '../../etcd/advice';
 import { scrapeMetrics } from '../../../chaos/stage/gauges/scrapeMetrics';
-import { metricsUrl, type EtcdClient, type TlsOptions } from '../../client';
+import { metricsUrl, type EtcdClient, type TlsOptions } from '../../etcd/client';
 
 export interface MetricsEndpoints {
   readonly urls: readonly string[];

@@ -7,7 +7,7 @@ import {
   type AdviceVerdict,
   type RunReport,
 } from '../../../reports';
-import { sharedAdvice, type StoreAdvice } from '../../advice';
+import { sharedAdvice, type StoreAdvice } from '../../etcd/advice';
 import { escapeChat } from '../../base/helpers/escapes';
 import { metricsOf, type Gauge, type Notification } from '../notify';
 

@@ -22,10 +22,10 @@ import {
   type SampleHistory,
   type StoreAdvice,
   type WriteSummary,
-} from '../../advice';
+} from '../../etcd/advice';
 import { resolveAccess, storeClient, TargetError } from '../../../chaos';
 import { knownDefects, UPSTREAM_CHECKED_ON } from '../../../reports';
-import { FROM_KEY, type EtcdClient } from '../../client';
+import { FROM_KEY, type EtcdClient } from '../../etcd/client';
 import { KeySearch, type SearchResult } from './keySearch';
 import { readReplicas } from './readReplicas';
 import { SearchGate } from './searchGate';

@@ -6,8 +6,8 @@ import {
   type Replica,
   type Replicas,
   type Scrape,
-} from '../../advice';
-import { FROM_KEY, type EtcdClient, type RequestOptions } from '../../client';
+} from '../../etcd/advice';
+import { FROM_KEY, type EtcdClient, type RequestOptions } from '../../etcd/client';
 
 const STATUS_ROUNDS = 4;
 const STATUS_LIMIT_MS = 3_000;

@@ -1,6 +1,6 @@
 import { KVService, WatchService } from '../../api';
-import { FROM_KEY, toWire } from '../../client';
-import { watchCreateRequest } from '../../client/watchStream';
+import { FROM_KEY, toWire } from '../../etcd/client';
+import { watchCreateRequest } from '../../etcd/client/watchStream';
 import { SearchGate } from './searchGate';
 
 it('SearchGate admits history only for one key, or for the last few revisions', () => {

@@ -13,7 +13,7 @@ import {
   type RangeResponse,
   type WatchRequest,
 } from '../../api';
-import type { Admission, RequestGate } from '../../client';
+import type { Admission, RequestGate } from '../../etcd/client';
 
 /** A member loads every revision from the start of a watch to the present, all at once. */
 export const RECENT_REVISIONS_MAX = 48;

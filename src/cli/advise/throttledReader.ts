@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 import { KVService, type RangeRequest, type RangeResponse } from '../../api';
 import { MIB } from '../../base/helpers/sizes';
-import { toWire, type EtcdClient } from '../../client';
+import { toWire, type EtcdClient } from '../../etcd/client';
 
 // Estimates how much of a member's time a read took. Its latency overstates that whenever this
 // process or the network stalls. So a single slow read counts only in part, while a member that is

@@ -6,7 +6,7 @@ import { etcdProcess } from '../../../chaos/targets/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
 import { clientOf } from '../../../chaos';
 import { MaintenanceService } from '../../api';
-import type { EtcdClient } from '../../client';
+import type { EtcdClient } from '../../etcd/client';
 import { StoreUnreachable } from '../advise/members';
 import { observe } from '../advise/observe';
 import { programEnvironment } from '../../../chaos/targets/programEnvironment';

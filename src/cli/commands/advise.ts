@@ -19,7 +19,7 @@ import {
   type EtcdctlAccess,
   type StoreAdvice,
   type SampleHistory,
-} from '../../advice';
+} from '../../etcd/advice';
 import { shellWord } from '../../base/helpers/shell';
 import { GIB } from '../../base/helpers/sizes';
 import { counted } from '../../base/helpers/words';

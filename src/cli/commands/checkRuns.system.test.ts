@@ -11,7 +11,7 @@ import { finalJudgeOptions } from '../../../chaos/checks/judgeOptions';
 import { leaseCheckOptions } from '../../../chaos/suite/leases/manyLeases';
 import { Stage } from '../../../chaos/stage';
 import type { PropertyResult } from '../../../reports';
-import { EtcdClient } from '../../client';
+import { EtcdClient } from '../../etcd/client';
 import { HistoryRecorder, type HistoryMeta } from '../../history';
 import { FaultyStore } from '../../../chaos/testing/faultyStores/faultyStore';
 import { runCheck } from './check';

@@ -7,7 +7,7 @@ import type { RunningCluster } from '../../../chaos/targets/target';
 import { loopDiskSkipReason } from '../../../chaos/targets/loopDisk';
 import { referenceProcess } from '../../../chaos/targets/referenceProcess';
 import { waitFor } from '../../../chaos/waits/wait';
-import { EtcdClient } from '../../client';
+import { EtcdClient } from '../../etcd/client';
 import { untilOk } from '../../reference/server/testing/memberCluster';
 
 const VALUE = 'x'.repeat(64 * 1024);

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../../chaos/targets/freePorts';
 import { ClusterService, MaintenanceService } from '../../api';
-import { EtcdClient } from '../../client';
+import { EtcdClient } from '../../etcd/client';
 import { untilOk } from '../../reference/server/testing/memberCluster';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
 

@@ -2,7 +2,7 @@
 import { describeEnvironment, type RehearsalPlan } from '../../../chaos';
 import { pill, tag, tags, section } from '../../../reports/writers/markup';
 import { table, numeric } from '../../../reports/writers/table';
-import { bytesText } from '../../advice';
+import { bytesText } from '../../etcd/advice';
 import {
   findingsText,
   planTitle,

@@ -6,7 +6,7 @@ import {
   type RehearsalWarning,
 } from '../../../chaos';
 import type { Verdict } from '../../../reports';
-import { bytesText } from '../../advice';
+import { bytesText } from '../../etcd/advice';
 
 const LOG_WIDTH_MAX = 200;
 

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { apiServerTest, runUnderFaults } from '../../../chaos';
 import { startShapeStore } from '../../../chaos/apiserver/testing/shapeStore';
 import { ROOTED_KEY } from '../../../chaos/targets/storeInUse/footprint';
-import { EtcdClient, FROM_KEY } from '../../client';
+import { EtcdClient, FROM_KEY } from '../../etcd/client';
 import { checkApiServerOption, type ApiServerFlags } from './apiServerOption';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-test-'));

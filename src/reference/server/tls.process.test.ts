@@ -5,8 +5,8 @@ import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../../chaos/targets/freePorts';
-import { EtcdClient } from '../../client';
-import { withProgram } from '../../client/testing/withProgram';
+import { EtcdClient } from '../../etcd/client';
+import { withProgram } from '../../etcd/client/testing/withProgram';
 import { MemberCluster, untilOk } from './testing/memberCluster';
 
 interface Certificate {

@@ -1,6 +1,6 @@
-/** Simulated Kubernetes clients that send the requests of `src/kubernetes` and record them. */
+/** Simulated Kubernetes clients that send the requests of `src/etcd/kubernetes` and record them. */
 import type { Write } from '../../history';
-import type { KubernetesClient, KubernetesRequest } from '../../kubernetes';
+import type { KubernetesClient, KubernetesRequest } from '../../etcd/kubernetes';
 import { ClientCalls, type Respond } from '../clients/calls';
 import { toCommand, readFrom } from '../clients/commands';
 import type { SimMember } from '../cluster/simMember';

@@ -1,6 +1,6 @@
-/** Simulated informers (`src/kubernetes/informer.ts`) that list, watch and record their events. */
+/** Simulated informers (`src/etcd/kubernetes/informer.ts`) that list, watch and record their events. */
 import type { WatchEvent, WatchLog, WatchResponse } from '../../history';
-import { resourceRange, Informer, resources } from '../../kubernetes';
+import { resourceRange, Informer, resources } from '../../etcd/kubernetes';
 import { type KvEvent, type KvWatchStream, defaultWatch } from '../../reference/kv';
 import { unpadded } from '../clients/commands';
 import type { SimMember } from '../cluster/simMember';

@@ -13,7 +13,7 @@ import {
   ObjectWriter,
   type Draw,
   type KubernetesClient,
-} from '../../kubernetes';
+} from '../../etcd/kubernetes';
 import type { JudgeOptions } from '../../../models';
 import { isMember } from '../../reference/raft/membership';
 import type { SimPlan } from '../plan/plan';

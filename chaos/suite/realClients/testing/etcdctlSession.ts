@@ -1,5 +1,9 @@
 /** Records etcdctl commands and output, masking ids, addresses and times, to compare stores. */
-import type { Etcdctl, EtcdctlRun, RunningEtcdctl } from '../../../../src/client/testing/etcdctl';
+import type {
+  Etcdctl,
+  EtcdctlRun,
+  RunningEtcdctl,
+} from '../../../../src/etcd/client/testing/etcdctl';
 
 export class EtcdctlSession {
   readonly lines: string[] = [];

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { TlsOptions } from '../../../client';
+import type { TlsOptions } from '../../../etcd/client';
 
 export class Certificates {
   constructor(private readonly directory: string) {

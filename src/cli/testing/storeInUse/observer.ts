@@ -7,7 +7,7 @@
 import { setTimeout as pass } from 'node:timers/promises';
 
 import { Event_EventType, type Event, type WatchResponse } from '../../../api';
-import { FROM_KEY, prefixEnd, type WatchStream } from '../../../client';
+import { FROM_KEY, prefixEnd, type WatchStream } from '../../../etcd/client';
 import type { Application, AcknowledgedWrite } from './application';
 import type { OwnerClient } from './ownerClient';
 

@@ -9,7 +9,7 @@ import {
   type RequestOutcome,
   type RequestOptions,
   type TlsOptions,
-} from '../../../client';
+} from '../../../etcd/client';
 
 const TIMEOUT_MS = 10_000;
 const RENEWAL_MS = 1_000;

@@ -3,9 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { FROM_KEY } from '../../../client';
-import { etcdVersion } from '../../../client/testing/etcdProcess';
-import { withProgram } from '../../../client/testing/withProgram';
+import { FROM_KEY } from '../../../etcd/client';
+import { etcdVersion } from '../../../etcd/client/testing/etcdProcess';
+import { withProgram } from '../../../etcd/client/testing/withProgram';
 import { op } from '../../../history';
 import { LiveCluster } from './storeInUse';
 import { variants, type ClusterVariant } from './variants';

@@ -8,7 +8,7 @@ import {
   MaintenanceService,
   type HashKVResponse,
 } from '../../../api';
-import { FROM_KEY } from '../../../client';
+import { FROM_KEY } from '../../../etcd/client';
 import { unwrap, type OwnerClient } from './ownerClient';
 
 /** Members whose revisions differ and stay unchanged for this long have diverged. */

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EtcdClient } from '../../../client';
+import { EtcdClient } from '../../../etcd/client';
 import { freePorts } from '../../../../chaos/targets/freePorts';
 import { queryPeer } from '../../transport/peerQuery';
 import { ConfigError, parseCluster } from '../config/clusterConfig';

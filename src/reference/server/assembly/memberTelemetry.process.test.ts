@@ -4,7 +4,7 @@ import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../../../chaos/targets/freePorts';
-import { EtcdClient } from '../../../client';
+import { EtcdClient } from '../../../etcd/client';
 import { parseCluster } from '../config/clusterConfig';
 import { Logger } from '../config/logger';
 import { Member } from './member';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterService, MaintenanceService, type Member as WireMember } from '../../../api';
-import { EtcdClient } from '../../../client';
+import { EtcdClient } from '../../../etcd/client';
 import { ConfigError } from '../config/clusterConfig';
 import { RemovedMemberError } from '../config/dataDirectory';
 import { MemberCluster, untilOk } from '../testing/memberCluster';

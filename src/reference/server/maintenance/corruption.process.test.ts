@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AlarmType, MaintenanceService } from '../../../api';
-import { EtcdClient } from '../../../client';
+import { EtcdClient } from '../../../etcd/client';
 import {
   bytesOfString,
   MemoryStore,

@@ -10,8 +10,8 @@ import {
   ClusterService,
   MaintenanceService,
 } from '../../../api';
-import { EtcdClient } from '../../../client';
-import { withProgram } from '../../../client/testing/withProgram';
+import { EtcdClient } from '../../../etcd/client';
+import { withProgram } from '../../../etcd/client/testing/withProgram';
 import { ConfigError, parseCluster } from '../config/clusterConfig';
 import { Logger } from '../config/logger';
 import { restoreMember } from '../assembly/restoring';

@@ -1,7 +1,7 @@
 /** Tests the HTTP endpoints on the client port, which they share with gRPC. */
 import { request } from 'node:http';
 import { connect } from 'node:net';
-import { EtcdClient } from '../../../client';
+import { EtcdClient } from '../../../etcd/client';
 import { NotServed } from '../../member/notServed';
 import { startGrpcServer, type RunningGrpcServer } from '../services';
 import { SoloBackend } from '../services/testing/soloBackend';

@@ -1,6 +1,6 @@
 /** Runs etcdctl against the gRPC services and checks its output and exit codes. */
-import { Etcdctl } from '../../../client/testing/etcdctl';
-import { withProgram } from '../../../client/testing/withProgram';
+import { Etcdctl } from '../../../etcd/client/testing/etcdctl';
+import { withProgram } from '../../../etcd/client/testing/withProgram';
 import { startGrpcServer, type RunningGrpcServer } from './grpcServer';
 import { ChunkingProxy } from './testing/chunkingProxy';
 import { SoloBackend } from './testing/soloBackend';

@@ -11,7 +11,7 @@ import {
   TxnRequest,
   type LeaseKeepAliveResponse,
 } from '../../../api';
-import { EtcdClient, toWire, type Ok, type RequestOutcome } from '../../../client';
+import { EtcdClient, toWire, type Ok, type RequestOutcome } from '../../../etcd/client';
 import { op } from '../../../history';
 import { NotServed } from '../../member/notServed';
 import { startGrpcServer, type RunningGrpcServer } from './grpcServer';

@@ -14,7 +14,7 @@ import {
   MaintenanceService,
   WatchService,
 } from '../../../api';
-import { EtcdClient } from '../../../client';
+import { EtcdClient } from '../../../etcd/client';
 import { startGrpcServer, type RunningGrpcServer } from './grpcServer';
 import { SoloBackend } from './testing/soloBackend';
 

@@ -1,6 +1,6 @@
 /** Checks that greedy or vanishing clients have a bounded cost and do not block other clients. */
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
-import { EtcdClient, FROM_KEY } from '../../../client';
+import { EtcdClient, FROM_KEY } from '../../../etcd/client';
 import { startGrpcServer, type RunningGrpcServer } from './grpcServer';
 import { SoloBackend } from './testing/soloBackend';
 import { WatchRecorder } from './testing/watchLog';

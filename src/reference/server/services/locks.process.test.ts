@@ -1,6 +1,6 @@
 /** Tests locks and elections through a client, on a state machine without consensus. */
 import { AuthService, ElectionService, type LeaderResponse, type LockResponse } from '../../../api';
-import { EtcdClient, FROM_KEY, type RequestOutcome } from '../../../client';
+import { EtcdClient, FROM_KEY, type RequestOutcome } from '../../../etcd/client';
 import { startGrpcServer, type RunningGrpcServer } from './grpcServer';
 import { WaitingClient, type PendingCall } from './testing/lockClient';
 import { SoloBackend } from './testing/soloBackend';

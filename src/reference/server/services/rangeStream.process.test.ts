@@ -1,6 +1,6 @@
 /** Checks that RangeStream returns the same result as Range for any request. */
 import fc from 'fast-check';
-import { EtcdClient, type Keyed } from '../../../client';
+import { EtcdClient, type Keyed } from '../../../etcd/client';
 import type { RangeInput } from '../../../history';
 import { startGrpcServer, type RunningGrpcServer } from './grpcServer';
 import { SoloBackend } from './testing/soloBackend';

@@ -1,7 +1,7 @@
 /** Checks that a member and a real etcd give identical responses and errors to random requests. */
 import * as fc from 'fast-check';
-import { etcdVersion } from '../../../client/testing/etcdProcess';
-import { withProgram } from '../../../client/testing/withProgram';
+import { etcdVersion } from '../../../etcd/client/testing/etcdProcess';
+import { withProgram } from '../../../etcd/client/testing/withProgram';
 import { EtcdPair } from './testing/etcdPair';
 import { request, type RelativeRequest } from './testing/etcdRequests';
 import { mutation, type Mutation } from './testing/wireMutations';

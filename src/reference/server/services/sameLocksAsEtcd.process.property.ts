@@ -5,9 +5,9 @@
  */
 import * as fc from 'fast-check';
 import { ElectionService, LockService } from '../../../api';
-import { FROM_KEY, type EtcdClient, type RequestOutcome } from '../../../client';
-import { etcdVersion } from '../../../client/testing/etcdProcess';
-import { withProgram } from '../../../client/testing/withProgram';
+import { FROM_KEY, type EtcdClient, type RequestOutcome } from '../../../etcd/client';
+import { etcdVersion } from '../../../etcd/client/testing/etcdProcess';
+import { withProgram } from '../../../etcd/client/testing/withProgram';
 import { untilOk } from '../testing/memberCluster';
 import { EtcdPair } from './testing/etcdPair';
 import { WaitingClient, type PendingCall } from './testing/lockClient';

@@ -9,10 +9,10 @@
  */
 import * as fc from 'fast-check';
 import type { Event, WatchResponse } from '../../../api';
-import type { EtcdClient, RequestOutcome, WatchInit } from '../../../client';
-import { watchCreateRequest } from '../../../client/watchStream';
-import { etcdVersion } from '../../../client/testing/etcdProcess';
-import { withProgram } from '../../../client/testing/withProgram';
+import type { EtcdClient, RequestOutcome, WatchInit } from '../../../etcd/client';
+import { watchCreateRequest } from '../../../etcd/client/watchStream';
+import { etcdVersion } from '../../../etcd/client/testing/etcdProcess';
+import { withProgram } from '../../../etcd/client/testing/withProgram';
 import { op, type TxnOperation, type WatchFilter } from '../../../history';
 import { EtcdPair } from './testing/etcdPair';
 import { WatchRecorder } from './testing/watchLog';

@@ -1,5 +1,5 @@
 /** Tests the watch stream protocol, and the bounded cost of a client that does not read. */
-import { EtcdClient, FROM_KEY } from '../../../client';
+import { EtcdClient, FROM_KEY } from '../../../etcd/client';
 import { startGrpcServer, type RunningGrpcServer } from './grpcServer';
 import { SoloBackend } from './testing/soloBackend';
 import { WatchRecorder } from './testing/watchLog';

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EtcdClient } from '../../../client';
+import { EtcdClient } from '../../../etcd/client';
 import { freePorts } from '../../../../chaos/targets/freePorts';
 
 const PROGRAM = join(__dirname, '../../../../dist/src/cli/main.js');

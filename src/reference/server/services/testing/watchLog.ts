@@ -1,6 +1,6 @@
 /** A client watch stream that records all responses, so that tests can wait for them. */
 import type { Event, WatchResponse } from '../../../../api';
-import type { EtcdClient, RequestOptions, WatchEnd, WatchStream } from '../../../../client';
+import type { EtcdClient, RequestOptions, WatchEnd, WatchStream } from '../../../../etcd/client';
 
 export class WatchRecorder {
   readonly responses: WatchResponse[] = [];
