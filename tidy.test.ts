@@ -251,7 +251,7 @@ describe('calls', () => {
 
   it('a live cluster is reached only through the request gate', () => {
     const runners = product.filter(({ path }) =>
-      ['chaos', 'src/cli', 'src/fleet'].some((one) => isBelow(path, one)),
+      ['chaos', 'src/cli', 'src/cli/fleet'].some((one) => isBelow(path, one)),
     );
     const makers = runners.filter(({ text }) => codeOf(text).includes('new EtcdClient('));
     expect(makers.map(({ path }) => path).sort()).toEqual(clientCreators);

@@ -12,10 +12,10 @@ import { mkdirSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { FleetQueues, QueuedJobs } from '../src/fleet/worker/queue';
-import { ResultsFolder, diskSizeOf } from '../src/fleet/worker/resultsFolder';
-import { RedisServer } from '../src/fleet/worker/testing/redisServer';
-import type { JobRecord } from '../src/fleet/record';
+import { FleetQueues, QueuedJobs } from '../src/cli/fleet/worker/queue';
+import { ResultsFolder, diskSizeOf } from '../src/cli/fleet/worker/resultsFolder';
+import { RedisServer } from '../src/cli/fleet/worker/testing/redisServer';
+import type { JobRecord } from '../src/cli/fleet/record';
 import { measureHosts, hostsSkipReason } from './fleetHosts';
 import { chosenFrom, fail } from './measure';
 

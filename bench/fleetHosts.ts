@@ -11,7 +11,7 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { ResultsFolder } from '../src/fleet/worker/resultsFolder';
+import { ResultsFolder } from '../src/cli/fleet/worker/resultsFolder';
 
 const JOB_COUNT = 6;
 const SEEDS_PER_JOB = 40;

@@ -52,7 +52,7 @@ import {
   type History,
   type Operation,
 } from './history';
-import { processDefaults } from './processDefaults';
+import { processDefaults } from './threads/processDefaults';
 
 /** Factories for the built-in models. Each call returns a new model with the given options. */
 export const models = {

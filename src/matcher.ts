@@ -11,7 +11,7 @@
  */
 
 import { matchersWith } from '../models';
-import { processDefaults } from './processDefaults';
+import { processDefaults } from './threads/processDefaults';
 
 /**
  * Adds `toBeLinearizable(model, options?)` when passed to `expect.extend`. An inconclusive check

@@ -18,7 +18,7 @@ jobs:
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm ci && npm test && npm run test:process
       - run: .ci/audit
-      - run: npx jest src/packed.system.test.ts
+      - run: npx jest src/packaging/packed.system.test.ts
       - run: npm run test:chaos
         env: { CHAOS_RUNTIME: container }
   # The image's version tag comes first, because it can be pushed again and an npm version cannot.

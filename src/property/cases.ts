@@ -2,7 +2,7 @@
 
 import { judge, registerModel, type JudgeLimits, type Model, type ModelResult } from '../../models';
 import type { History, Operation } from '../history';
-import { processDefaults } from '../processDefaults';
+import { processDefaults } from '../threads/processDefaults';
 import { requireNoRealTimer } from './escapes';
 import type { Reached, RunEvidence } from './evidence';
 import { NoEvidence, PropertyFailure } from './failure';

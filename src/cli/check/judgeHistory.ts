@@ -11,7 +11,7 @@ import {
   type Verdict,
 } from '../../../models';
 import { MIB } from '../../base/helpers/sizes';
-import { processDefaults } from '../../processDefaults';
+import { processDefaults } from '../../threads/processDefaults';
 import type { History } from '../../history';
 import { checkInThreads } from '../../threads/checkInThreads';
 import type { CheckMonitor } from './checkMonitor';

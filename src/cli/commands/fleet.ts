@@ -1,14 +1,14 @@
 /** `crucible fleet start|status|stop`: controls the workers that share a Redis queue. */
 import type { Command } from 'commander';
-import type { FailureGroup } from '../../fleet/failures';
-import { abilities } from '../../fleet/job';
-import type { JobOrder } from '../../fleet/order';
-import { describeTotals } from '../../fleet/page';
-import { isRed, isSilent, type Summary } from '../../fleet/summary';
-import { ownBuild } from '../../fleet/worker/builds';
-import { readSummary } from '../../fleet/worker/openResults';
-import { FleetQueues } from '../../fleet/worker/queue';
-import { requireTrusted } from '../../fleet/worker/redisTls';
+import type { FailureGroup } from '../fleet/failures';
+import { abilities } from '../fleet/job';
+import type { JobOrder } from '../fleet/order';
+import { describeTotals } from '../fleet/page';
+import { isRed, isSilent, type Summary } from '../fleet/summary';
+import { ownBuild } from '../fleet/worker/builds';
+import { readSummary } from '../fleet/worker/openResults';
+import { FleetQueues } from '../fleet/worker/queue';
+import { requireTrusted } from '../fleet/worker/redisTls';
 import { jobListOf, fleetFlags, workFlags } from '../workOptions';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { examples } from '../help/layout';

@@ -1,19 +1,19 @@
 /** `crucible worker`: runs short jobs until stopped, and stores results in a folder or bucket. */
 import type { Command } from 'commander';
-import { abilities, abilityOf, needsMachine } from '../../fleet/job';
+import { abilities, abilityOf, needsMachine } from '../fleet/job';
 import { exitCodeOf } from '../../base/runtime/command/exitCodes';
 import { onInterrupt } from '../../base/runtime/command/interrupt';
 import { threadCount } from '../numbers';
-import { InstalledBuilds } from '../../fleet/worker/builds';
-import { LocalJobs } from '../../fleet/worker/jobSource';
-import { openResults } from '../../fleet/worker/openResults';
-import { QueuedJobs } from '../../fleet/worker/queue';
-import { Worker } from '../../fleet/worker/worker';
-import { requireTrusted } from '../../fleet/worker/redisTls';
+import { InstalledBuilds } from '../fleet/worker/builds';
+import { LocalJobs } from '../fleet/worker/jobSource';
+import { openResults } from '../fleet/worker/openResults';
+import { QueuedJobs } from '../fleet/worker/queue';
+import { Worker } from '../fleet/worker/worker';
+import { requireTrusted } from '../fleet/worker/redisTls';
 import { checkBinary } from '../verify/binaryCheck';
 import { parseTarget } from '../verify/target';
 import { jobListOf, fleetFlags, workFlags } from '../workOptions';
-import { WorkerDirectory } from '../../fleet/worker/workplace';
+import { WorkerDirectory } from '../fleet/worker/workplace';
 import { nameListParser } from '../usage/names';
 import { UsageError } from '../../base/runtime/command/usageError';
 import { examples, runExitCodes } from '../help/layout';
