@@ -16,7 +16,7 @@ import { parseArgs } from 'node:util';
 import { getOrInsert } from '../models/lookups';
 import { applyPatch } from '../properties/mutants/mutant';
 import { diagnose } from '../reports';
-import type { StoredResult } from '../reports/resultFile';
+import type { StoredResult } from '../reports/result/resultFile';
 import { PropertyFailure, type Reached } from '../src/property';
 import { checkMeasuredNode } from '../src/property/go/checkGoNode';
 import { prepareNode, type MeasuredNode } from '../src/property/go/drawnNodes';

@@ -19,7 +19,7 @@ import { parseArgs } from 'node:util';
 import { needsMinutes, situations } from '../chaos';
 import { describeEnvironment } from '../chaos/run/report';
 import type { PropertyResult } from '../reports';
-import type { StoredResult } from '../reports/resultFile';
+import type { StoredResult } from '../reports/result/resultFile';
 import {
   etcdSightings,
   formatRecord,

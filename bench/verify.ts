@@ -14,8 +14,8 @@ import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
 
 import { diagnose } from '../reports';
-import { checkIdOf } from '../reports/checkNames';
-import type { StoredResult } from '../reports/resultFile';
+import { checkIdOf } from '../reports/result/checkNames';
+import type { StoredResult } from '../reports/result/resultFile';
 import { sum } from '../src/base/helpers/lists';
 import { median } from './server/figures';
 

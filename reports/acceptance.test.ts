@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { findingKinds, findingOf, type FindingKind } from '../models';
-import type { Trial } from './changes';
-import { describeTrial } from './changeText';
+import type { Trial } from './result/changes';
+import { describeTrial } from './result/changeText';
 import { legacyFailure, reportWith } from './diagnosis/testing';
 import { parseKnownFailures, withKnown } from './knownFailures';
 import { updateKnown } from './knownUpdate';
 import { mergeRuns } from './mergeRuns';
 import { writeNights } from './nights/writeNights';
-import { headline, overallVerdict, type PropertyResult, type RunReport } from './runReport';
+import { headline, overallVerdict, type PropertyResult, type RunReport } from './result/runReport';
 import { readRun, writeReports } from './writeReports';
 
 const TODAY = '2026-12-31';

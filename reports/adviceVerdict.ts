@@ -7,8 +7,8 @@ import {
   type StoreAdvice,
 } from '../src/etcd/advice';
 import { counted } from '../src/base/helpers/words';
-import { targetText } from './checkNames';
-import type { PropertyResult, RunReport, TargetReport } from './runReport';
+import { targetText } from './result/checkNames';
+import type { PropertyResult, RunReport, TargetReport } from './result/runReport';
 
 export type AdviceVerdict = Pick<RunReport, 'target' | 'properties' | 'notes'>;
 

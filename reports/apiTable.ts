@@ -9,10 +9,15 @@ import {
   type ApiResult,
   type ApiRows,
   type ApiTableRow,
-} from './apiRows';
-import { baselineHeadline, changeSections, describeRecord, type Changes } from './changeText';
+} from './result/apiRows';
+import {
+  baselineHeadline,
+  changeSections,
+  describeRecord,
+  type Changes,
+} from './result/changeText';
 import { plainPage } from './page/assets';
-import type { BaselineComparison } from './runReport';
+import type { BaselineComparison } from './result/runReport';
 import { printable } from './terminal';
 import { changeLines, changeMarkdown, changeMarkup } from './writers/changeLists';
 import { collapsible, pill, section, tag, tags, type Markup } from './writers/markup';

@@ -11,12 +11,12 @@ import { deflateSync } from 'node:zlib';
 import type { Picture, PartitionPicture, RuleResult } from '../models';
 import { counted, plural } from '../src/base/helpers/words';
 import type { History, Operation } from '../src/history';
-import { timeScaleOf } from './clock';
+import { timeScaleOf } from './result/clock';
 import { encodeColumns } from './columns';
-import { contradictionOf } from './contradictions';
-import { faultWindows, nemesisWindows } from './faultWindows';
+import { contradictionOf } from './result/contradictions';
+import { faultWindows, nemesisWindows } from './result/faultWindows';
 import { pageFiles, pageScript } from './page/assets';
-import { verdictLabels, type Contradiction, type Verdict } from './runReport';
+import { verdictLabels, type Contradiction, type Verdict } from './result/runReport';
 import {
   contradictionProof,
   contradictionSteps,

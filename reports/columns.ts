@@ -20,7 +20,7 @@
 import { deflateSync } from 'node:zlib';
 
 import type { Operation, Outcome } from '../src/history';
-import { describeCompletion, describeInvocation } from './describe';
+import { describeCompletion, describeInvocation } from './result/describe';
 
 export interface Columns {
   readonly count: number;

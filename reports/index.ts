@@ -2,8 +2,14 @@
 
 export { readRun, writeReports } from './writeReports';
 export { renderRows } from './terminal';
-export { createRunDirectory } from './runs';
-export { formatSeconds, groupDigits, headline, overallVerdict, reportHeadline } from './runReport';
+export { createRunDirectory } from './result/runs';
+export {
+  formatSeconds,
+  groupDigits,
+  headline,
+  overallVerdict,
+  reportHeadline,
+} from './result/runReport';
 export type {
   Counterexample,
   Evidence,
@@ -14,7 +20,7 @@ export type {
   Series,
   TargetReport,
   Verdict,
-} from './runReport';
+} from './result/runReport';
 
 // The exports below are internal: only other folders of this package use them.
 export {
@@ -27,14 +33,14 @@ export {
   asInconclusive,
   passed,
   skipped,
-} from './checkResults';
-export { verdictLabels } from './runReport';
-export type { CheckResult } from './checkResults';
-export { needing, requireEvidence } from './evidence';
-export { responseEvidence, hasResponse } from './unresponsiveTime';
-export { countDuringFaults, faultBefore, faultWindows } from './faultWindows';
-export { contradictionLines, contradictionOf } from './contradictions';
-export { describeCompletion, describeInvocation } from './describe';
+} from './result/checkResults';
+export { verdictLabels } from './result/runReport';
+export type { CheckResult } from './result/checkResults';
+export { needing, requireEvidence } from './result/evidence';
+export { responseEvidence, hasResponse } from './result/unresponsiveTime';
+export { countDuringFaults, faultBefore, faultWindows } from './result/faultWindows';
+export { contradictionLines, contradictionOf } from './result/contradictions';
+export { describeCompletion, describeInvocation } from './result/describe';
 export { parseKnownFailures, withKnown } from './knownFailures';
 export type { KnownFailure, MarkableReport } from './knownFailures';
 export { updateKnown } from './knownUpdate';
@@ -43,16 +49,16 @@ export { adviceVerdict, quotaFullSeconds } from './adviceVerdict';
 export type { AdviceVerdict } from './adviceVerdict';
 export { UPSTREAM_CHECKED_ON } from './diagnosis/upstreamIssue';
 export { knownDefects } from './diagnosis/versionDefects';
-export { targetText } from './checkNames';
+export { targetText } from './result/checkNames';
 export { apiMarkdown, apiPage, apiText, type ApiTable } from './apiTable';
-export { answers, type ApiResult, type ApiSource, type ApiTableRow } from './apiRows';
+export { answers, type ApiResult, type ApiSource, type ApiTableRow } from './result/apiRows';
 export { packageDirectory } from '../src/base/runtime/packageDirectory';
 export { mergeRuns } from './mergeRuns';
 export { writeAmongRuns } from './nights/writeAmongRuns';
 export { writeNights } from './nights/writeNights';
 export { diagnose } from './diagnosis/diagnose';
-export { commandLineOf, withOptions } from './invocation';
-export type { CommandOption, CliInvocation } from './invocation';
+export { commandLineOf, withOptions } from './result/invocation';
+export type { CommandOption, CliInvocation } from './result/invocation';
 export { upgradeAdviceFor } from './diagnosis/upstreamUpgrades';
 export { causeLines, renderDiagnosis } from './diagnosis/screen';
 export { causeRecord, redactCause, reportTitle } from './diagnosis/findingText';

@@ -3,7 +3,7 @@ import { findingKinds, findingOf, type Finding } from '../models';
 import { diagnose } from './diagnosis/diagnose';
 import { parseKnownFailures, withKnown } from './knownFailures';
 import { updateKnown } from './knownUpdate';
-import { headline, overallVerdict, type PropertyResult, type RunReport } from './runReport';
+import { headline, overallVerdict, type PropertyResult, type RunReport } from './result/runReport';
 import { renderRows } from './terminal';
 import { writeJunit } from './writers/junit';
 

@@ -6,7 +6,7 @@
  * crashes, which need their own entry. Known failures are still shown, with their reason.
  */
 import type { Finding } from '../models/check';
-import { describeTrial } from './changeText';
+import { describeTrial } from './result/changeText';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
 import { isRefuted, listedNamesOf } from './diagnosis/listedDefects';
@@ -14,8 +14,8 @@ import { acceptingNames, currentName } from './diagnosis/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
 import { whyUnmatchable } from './knownNames';
-import { checkNameOf, checkIdOf, targetNameOf } from './checkNames';
-import type { PropertyResult, RunReport } from './runReport';
+import { checkNameOf, checkIdOf, targetNameOf } from './result/checkNames';
+import type { PropertyResult, RunReport } from './result/runReport';
 
 export { KnownFailuresError, type KnownFailure } from './knownLines';
 

@@ -9,7 +9,7 @@ import { isMap, isSeq, type Scalar } from 'yaml';
 
 import { groupBy } from '../src/base/helpers/lists';
 import { counted } from '../src/base/helpers/words';
-import { targetText } from './checkNames';
+import { targetText } from './result/checkNames';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import { isListedFor, isRefuted, listedNamesOf } from './diagnosis/listedDefects';
 import { hasTargets } from './diagnosis/overview';

@@ -5,18 +5,18 @@ import fc from 'fast-check';
 
 import { storedBy } from '../properties/stored/testing/versions';
 import type * as Secrets from '../src/base/runtime/secrets';
-import { targetLabel } from './checkNames';
+import { targetLabel } from './result/checkNames';
 import { diagnose } from './diagnosis/diagnose';
-import type * as Masking from './maskedResult';
-import { parseResultJson } from './resultFile';
-import { overallVerdict, type RunReport } from './runReport';
+import type * as Masking from './result/maskedResult';
+import { parseResultJson } from './result/resultFile';
+import { overallVerdict, type RunReport } from './result/runReport';
 import { plansOfRun } from './storedPlans';
-import { wordsIn } from './testing';
+import { wordsIn } from './result/testing';
 
 function maskingOf(values: readonly string[]): typeof Masking {
   jest.resetModules();
   jest.requireActual<typeof Secrets>('../src/base/runtime/secrets').noteVariables({ ...values });
-  return jest.requireActual('./maskedResult');
+  return jest.requireActual('./result/maskedResult');
 }
 
 function decisionsOf(run: RunReport) {

@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { overallVerdict, type PropertyResult, type RunReport } from './runReport';
+import { overallVerdict, type PropertyResult, type RunReport } from './result/runReport';
 import { mergeRuns } from './mergeRuns';
-import { sampleReport } from './testing';
+import { sampleReport } from './result/testing';
 import { writeHtml } from './writers/html';
 import { writeJunit } from './writers/junit';
 import { readRun, writeReports } from './writeReports';

@@ -11,15 +11,22 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { counted } from '../src/base/helpers/words';
 import { hasTargets as hasSeveralTargets } from './diagnosis/overview';
 import { foldRuns, type NamedRun } from './foldRuns';
-import { placeOf, plainTitle, checkNameOf, slugOf, targetLabels, targetNameOf } from './checkNames';
+import {
+  placeOf,
+  plainTitle,
+  checkNameOf,
+  slugOf,
+  targetLabels,
+  targetNameOf,
+} from './result/checkNames';
 import {
   hasNoVerdict,
   type MissingRun,
   type PropertyResult,
   type RunReport,
   type TargetReport,
-} from './runReport';
-import { missingShards, missingRun } from './shards';
+} from './result/runReport';
+import { missingShards, missingRun } from './result/shards';
 import { readRun } from './writeReports';
 
 interface ReadRun {

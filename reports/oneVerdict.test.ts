@@ -13,8 +13,8 @@ import {
   writeNights,
   writeReports,
 } from '.';
-import type { PropertyResult } from './runReport';
-import { sampleReport } from './testing';
+import type { PropertyResult } from './result/runReport';
+import { sampleReport } from './result/testing';
 import { writeJunit } from './writers/junit';
 
 const root = mkdtempSync(join(tmpdir(), 'crucible-verdict-'));

@@ -27,10 +27,10 @@ import {
 } from '.';
 import { bucketsOf, percentile } from './buckets';
 import { encodeColumns, lanesOf } from './columns';
-import { describeCompletion, describeInvocation } from './describe';
-import { countDuringFaults, faultWindows } from './faultWindows';
+import { describeCompletion, describeInvocation } from './result/describe';
+import { countDuringFaults, faultWindows } from './result/faultWindows';
 import { writeAmongRuns } from './nights/writeAmongRuns';
-import { sampleHistory, sampleReport } from './testing';
+import { sampleHistory, sampleReport } from './result/testing';
 import { writeHtml } from './writers/html';
 import { writeJunit } from './writers/junit';
 import { writeMarkdown } from './writers/markdown';

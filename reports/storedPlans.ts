@@ -2,8 +2,8 @@
 import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../models/check';
-import type { StoredPlan } from './changes';
-import { slugOf } from './checkNames';
+import type { StoredPlan } from './result/changes';
+import { slugOf } from './result/checkNames';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import type { DiagnosisInput } from './diagnosis/failures';
 import { issueWithId } from './diagnosis/upstream';
@@ -17,7 +17,7 @@ import {
   type KnownFailure,
   type MarkableReport,
 } from './knownFailures';
-import type { StoredRun } from './nights/storedRuns';
+import type { StoredRun } from './result/storedRuns';
 
 const SLUG_LENGTH_MAX = 120;
 

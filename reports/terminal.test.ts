@@ -1,6 +1,6 @@
 import { renderRows, type PropertyResult } from '.';
 import { noteLines } from './terminal';
-import { sampleReport } from './testing';
+import { sampleReport } from './result/testing';
 
 describe('the results table in the terminal', () => {
   it('has no escape codes when colours are off', () => {

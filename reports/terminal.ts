@@ -2,7 +2,7 @@
 import { escapeTerminal } from '../src/base/helpers/escapes';
 import { counted } from '../src/base/helpers/words';
 import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../src/base/helpers/wrap';
-import { targetText } from './checkNames';
+import { targetText } from './result/checkNames';
 import {
   evidencePhrases,
   formatSeconds,
@@ -12,7 +12,7 @@ import {
   verdictLabels,
   type RunReport,
   type Verdict,
-} from './runReport';
+} from './result/runReport';
 
 export interface TerminalOptions {
   /** Whether the stream is a terminal that shows colours. */

@@ -3,9 +3,9 @@ import { createReadStream, existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { createReader, encodeHistory, type History } from '../src/history';
-import { maskedResult } from './maskedResult';
-import { type StoredResult, parseResultJson } from './resultFile';
-import type { RunReport } from './runReport';
+import { maskedResult } from './result/maskedResult';
+import { type StoredResult, parseResultJson } from './result/resultFile';
+import type { RunReport } from './result/runReport';
 import { writeAtomically } from '../src/base/runtime/writeAtomically';
 import { writeBugReports } from './writers/bugReport';
 import { writeHtml } from './writers/html';

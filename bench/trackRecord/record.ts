@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { diagnose, type PropertyResult } from '../../reports';
-import { checkIdOf } from '../../reports/checkNames';
+import { checkIdOf } from '../../reports/result/checkNames';
 import { compareVersions } from '../../reports/diagnosis/upstreamIssue';
 
 /** A defect seen in one release. It has no text, which could disclose an unreported crash. */

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 
 import { writeReports, type PropertyResult, type RunReport } from '../../reports';
 import { defectsListedFor, savedPlansOf } from '../../reports/diagnosis/listedDefects';
-import { hasVerdict } from '../../reports/runReport';
+import { hasVerdict } from '../../reports/result/runReport';
 import { groupBy } from '../../src/base/helpers/lists';
 import { isInternalError } from '../../src/base/helpers/internalError';
 import { listed } from '../../src/base/helpers/words';

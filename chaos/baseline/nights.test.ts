@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { findingKinds, findingOf, type Finding } from '../../models';
 import { failed, writeNights } from '../../reports';
-import type { Trial } from '../../reports/changes';
+import type { Trial } from '../../reports/result/changes';
 import { writeJson } from '../../reports/writers/json';
 import { crashFinding } from '../checks/crash';
 import { noRuns } from '../plans/triage/rates';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { defineCheck } from '../../models';
 import { passed, skipped, type CheckResult } from '../../reports';
-import { describeRecord } from '../../reports/changeText';
+import { describeRecord } from '../../reports/result/changeText';
 import { counted } from '../../src/base/helpers/words';
 import type { ActivityName } from '../plans/format/ledgerSteps';
 import { readPlan } from '../plans/format/planFile';

@@ -8,9 +8,9 @@ import {
   type PropertyResult,
   type RunReport,
 } from '../../reports';
-import type { Trial } from '../../reports/changes';
-import { describeTrial } from '../../reports/changeText';
-import type { BaselineComparison } from '../../reports/runReport';
+import type { Trial } from '../../reports/result/changes';
+import { describeTrial } from '../../reports/result/changeText';
+import type { BaselineComparison } from '../../reports/result/runReport';
 import { groupBy } from '../../src/base/helpers/lists';
 import { counted } from '../../src/base/helpers/words';
 import type { RecordResults } from '../record/results';

@@ -7,7 +7,7 @@
 import type { Finding } from '../../models';
 import { bySeverity } from '../../models/findingKinds';
 import { diagnose, type RunReport } from '../../reports';
-import { CHANGED, type Trial } from '../../reports/changes';
+import { CHANGED, type Trial } from '../../reports/result/changes';
 import type { Plan } from '../plans/format/plan';
 import { parsePlan, readPlan, type Shown } from '../plans/format/planFile';
 import type { ShrinkLimits } from '../plans/shrink/shrinkPlan';

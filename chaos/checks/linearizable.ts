@@ -9,7 +9,7 @@ import {
   type ModelResult,
   type Violation,
 } from '../../models';
-import { maskedResult } from '../../reports/maskedResult';
+import { maskedResult } from '../../reports/result/maskedResult';
 import type { History } from '../../src/history';
 import {
   responseEvidence,

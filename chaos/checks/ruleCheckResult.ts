@@ -22,7 +22,7 @@ import {
   withSteps,
   type TraceLine,
 } from '../../reports';
-import { timeSpanText } from '../../reports/contradictions';
+import { timeSpanText } from '../../reports/result/contradictions';
 
 export interface CheckContext {
   /** Name of the history in the report. */

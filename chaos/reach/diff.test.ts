@@ -1,5 +1,5 @@
 /** Tests which lines of a diff count, and how they are found in a profile. */
-import { changeSections } from '../../reports/changeText';
+import { changeSections } from '../../reports/result/changeText';
 import { parseDiff } from './diff';
 import { reachOf } from './reach';
 

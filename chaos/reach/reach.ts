@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join, resolve } from 'node:path';
 
 import type { RunReport } from '../../reports';
-import type { Reach } from '../../reports/changes';
+import type { Reach } from '../../reports/result/changes';
 import { sum } from '../../src/base/helpers/lists';
 import type { TargetChoice } from '../targets/makeTarget';
 import { changedBlocks, type Diff } from './diff';

@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 
 import { withSteps } from '../../reports';
-import type { Trial } from '../../reports/changes';
+import type { Trial } from '../../reports/result/changes';
 import { addTo, groupBy } from '../../src/base/helpers/lists';
 import { counted } from '../../src/base/helpers/words';
 import type { Compared } from '../run/compare';

@@ -3,8 +3,8 @@
  *
  * Invariant: a change is listed only once a difference with its cause has recurred on new clusters.
  */
-import { isFailedRow } from '../../reports/apiRows';
-import type { RecordSummary } from '../../reports/changes';
+import { isFailedRow } from '../../reports/result/apiRows';
+import type { RecordSummary } from '../../reports/result/changes';
 import { groupBy } from '../../src/base/helpers/lists';
 import { compareBuilds, hasRecurred, type Compared, type Role, type Tallies } from '../run/compare';
 import { Turns } from '../schedule/limiter';

@@ -8,7 +8,7 @@ import {
   type RecordSummary,
   type ResponseChange,
   type Trial,
-} from '../../reports/changes';
+} from '../../reports/result/changes';
 import { writePlan } from '../plans/format/planFile';
 import { numbered } from '../plans/search/results';
 import { signatureOfRow } from '../validate/results';

@@ -1,7 +1,7 @@
 /** Chooses the store on which a script must pass, before its failure counts as a reproduction. */
 import { dirname, join, resolve } from 'node:path';
 
-import type { Script } from '../../reports/runReport';
+import type { Script } from '../../reports/result/runReport';
 import { shellWord } from '../../src/base/helpers/shell';
 import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { readClusterFile } from '../targets/clusterFile/clusterFile';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { diagnose, type CheckResult, type PropertyResult, type RunReport } from '../../reports';
-import type { Script, ScriptRun } from '../../reports/runReport';
+import type { Script, ScriptRun } from '../../reports/result/runReport';
 import { Scheduler, type SchedulerOptions } from '../schedule/scheduler';
 import { PortReservation } from '../targets/freePorts';
 import { fileTail, MemberProcess } from '../targets/memberProcess';

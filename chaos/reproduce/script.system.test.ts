@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { Script } from '../../reports/runReport';
+import type { Script } from '../../reports/result/runReport';
 import { AuthService } from '../../src/api';
 import { op } from '../../src/history';
 import { Stage } from '../stage';

@@ -10,7 +10,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Crash } from '../../models';
-import type { Script } from '../../reports/runReport';
+import type { Script } from '../../reports/result/runReport';
 import type { MemberAddResponse, StatusResponse } from '../../src/api';
 import { shellWord } from '../../src/base/helpers/shell';
 import { packageDirectory } from '../../src/base/runtime/packageDirectory';

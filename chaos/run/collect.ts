@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { join } from 'node:path';
 
 import type { PropertyResult, RunReport } from '../../reports';
-import { hasVerdict } from '../../reports/runReport';
+import { hasVerdict } from '../../reports/result/runReport';
 import { firstResult } from '../../src/base/helpers/lists';
 import { emptyReport, reportOf } from './report';
 import { withExplanations } from './explanations';

@@ -2,11 +2,11 @@
 import { join } from 'node:path';
 
 import { withKnown, type KnownFailure, type RunReport, type TargetReport } from '../../reports';
-import type { Replay } from '../../reports/changes';
-import { checkIdOf } from '../../reports/checkNames';
+import type { Replay } from '../../reports/result/changes';
+import { checkIdOf } from '../../reports/result/checkNames';
 import { listedDefectOf, savedPlansOf } from '../../reports/diagnosis/listedDefects';
 import { today } from '../../reports/knownLines';
-import { hasVerdict } from '../../reports/runReport';
+import { hasVerdict } from '../../reports/result/runReport';
 import { openComparison, type Accept, type Baseline } from '../baseline/comparison';
 import { announcer } from '../schedule/announcer';
 import { startClock } from './budget';

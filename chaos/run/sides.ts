@@ -1,6 +1,6 @@
 /** The two builds of a comparison, and what a report says about a failure on one of them. */
 import type { Finding } from '../../models';
-import type { Trial } from '../../reports/changes';
+import type { Trial } from '../../reports/result/changes';
 import type { Compared } from './compare';
 
 export type Side = 'target' | 'baseline';

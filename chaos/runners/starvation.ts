@@ -3,7 +3,7 @@
  * response ends a silence. Only requests and responsive time without a fault count.
  */
 import { groupDigits } from '../../reports';
-import { RESPONSE_SHARE_MIN } from '../../reports/evidence';
+import { RESPONSE_SHARE_MIN } from '../../reports/result/evidence';
 import { ResponsiveTime } from '../waits/clock';
 import { isHeldBack } from '../waits/quiet';
 

@@ -7,7 +7,7 @@ import { closeSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import type { NamedHistory } from '../../reports';
-import { maskedHistoryLine } from '../../reports/maskedResult';
+import { maskedHistoryLine } from '../../reports/result/maskedResult';
 import { HistoryRecorder, type HistoryMeta } from '../../src/history';
 
 type FaultStep = Parameters<HistoryRecorder['fault']>[0];

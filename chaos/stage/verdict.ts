@@ -1,7 +1,7 @@
 /** The verdicts that a test on a cluster can reach. */
 import type { Finding, FindingKind } from '../../models';
 import type { TraceLine } from '../../reports';
-import type { Script } from '../../reports/runReport';
+import type { Script } from '../../reports/result/runReport';
 import type { StepMark } from './trace';
 import type { Operation } from '../../src/history';
 

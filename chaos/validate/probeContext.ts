@@ -1,5 +1,5 @@
 /** The context of an API probe: a client, its own keys, and helpers to write and read them. */
-import type { Dependent } from '../../reports/apiRows';
+import type { Dependent } from '../../reports/result/apiRows';
 import type { ResponseHeader } from '../../src/api';
 import {
   prefixEnd,

@@ -1,7 +1,7 @@
 /** Turns a conformance table into check results, by which known.yaml can accept its failures. */
 import { defineCheck, findingOf } from '../../models';
 import { failed, inconclusive, passed, withSteps, type CheckResult } from '../../reports';
-import { isFailedRow } from '../../reports/apiRows';
+import { isFailedRow } from '../../reports/result/apiRows';
 import { groupBy } from '../../src/base/helpers/lists';
 import { capitalized } from '../../src/base/helpers/words';
 import { kinds } from '../plans/format/kinds';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 
 import type * as Rule from '../../models/rules/rule';
 import { diagnose, parseKnownFailures, withKnown, type PropertyResult } from '../../reports';
-import { sampleReport } from '../../reports/testing';
+import { sampleReport } from '../../reports/result/testing';
 import { trials } from './accuracy';
 import { resultsOf } from './recordedRuns';
 

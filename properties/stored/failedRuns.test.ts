@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 
 import { causeRecord, diagnose, parseKnownFailures, withKnown } from '../../reports';
-import { parseResultJson } from '../../reports/resultFile';
+import { parseResultJson } from '../../reports/result/resultFile';
 import { storedBy, versionsWith } from './testing/versions';
 
 function failedRunsOf(version: string) {

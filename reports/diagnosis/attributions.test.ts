@@ -1,7 +1,7 @@
 /** Tests the names of single defects of etcd, and that older names of them keep working. */
 import { findingKinds, findingOf, type Finding, type FindingKind } from '../../models';
 import { parseKnownFailures, withKnown } from '../knownFailures';
-import type { RunReport } from '../runReport';
+import type { RunReport } from '../result/runReport';
 import { causeMarkdown } from '../writers/markdown';
 import { diagnose } from './diagnose';
 import { legacyFailure, reportWith } from './testing';

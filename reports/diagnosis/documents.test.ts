@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { mergeRuns, writeNights, writeReports, type RunReport } from '..';
-import { sampleReport } from '../testing';
+import { sampleReport } from '../result/testing';
 import { writeHtml } from '../writers/html';
 import { writeMarkdown } from '../writers/markdown';
 import { diagnose } from './diagnose';

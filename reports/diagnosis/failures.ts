@@ -1,9 +1,9 @@
 /** The failed checks of a run, each with its finding and its upstream issue. */
 import type { Finding } from '../../models/check';
-import type { CliInvocation } from '../invocation';
+import type { CliInvocation } from '../result/invocation';
 import { upgrade } from '../legacy/upgrade';
-import { checkIdOf } from '../checkNames';
-import type { NamedHistory, PropertyResult, RunReport } from '../runReport';
+import { checkIdOf } from '../result/checkNames';
+import type { NamedHistory, PropertyResult, RunReport } from '../result/runReport';
 import { isRefuted } from './listedDefects';
 import {
   candidateIssues,

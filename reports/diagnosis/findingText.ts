@@ -1,5 +1,5 @@
 /** Formats findings. The terminal, Markdown, chat and HTML outputs all use these texts. */
-import { placeOf } from '../checkNames';
+import { placeOf } from '../result/checkNames';
 import { capitalized, counted } from '../../src/base/helpers/words';
 import {
   notRunSentences,
@@ -8,14 +8,14 @@ import {
   type PropertyResult,
   type RunReport,
   type Script,
-} from '../runReport';
+} from '../result/runReport';
 import {
   baselineHeadline,
   changeCounts,
   describeAbsorbed,
   describeTrial,
   type Changes,
-} from '../changeText';
+} from '../result/changeText';
 import type { RootCause } from './diagnose';
 import { upstreamDetails, type TestedStore } from './upstream';
 import { upgradeSentence, upgradeAdviceFor } from './upstreamUpgrades';

@@ -4,7 +4,7 @@
  * Each joined finding keeps its entry for known.yaml, since the link is only probable.
  */
 import { groupBy } from '../../src/base/helpers/lists';
-import { placeOf } from '../checkNames';
+import { placeOf } from '../result/checkNames';
 import type { RootCause } from './rootCause';
 
 const lossKinds = ['lost', 'missing', 'rolledBack', 'changed-by-restart'];

@@ -1,12 +1,12 @@
 /** Tests to which builds a listed defect applies: by their version, and by its plans. */
 import { savedSituations } from '../../chaos/runners/savedPlans';
 import { findingKinds, findingOf } from '../../models';
-import type { Replay } from '../changes';
+import type { Replay } from '../result/changes';
 import { withKnown } from '../knownFailures';
 import { updateKnown } from '../knownUpdate';
 import { nightlyFindings } from '../nights/findings';
 import { nightsOf } from '../nights/nights';
-import type { PropertyResult, RunReport, Verdict } from '../runReport';
+import type { PropertyResult, RunReport, Verdict } from '../result/runReport';
 import { diagnose } from './diagnose';
 import { defectsListedFor, listedDefectOf, savedPlansOf } from './listedDefects';
 import { legacyFailure, reportWith } from './testing';

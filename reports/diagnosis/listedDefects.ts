@@ -1,7 +1,7 @@
 /** Says which listed defects a build has: by its release, and by the plans that ran on it. */
 import type { Finding } from '../../models/check';
-import { checkNameOf } from '../checkNames';
-import type { RunReport } from '../runReport';
+import { checkNameOf } from '../result/checkNames';
+import type { RunReport } from '../result/runReport';
 import { namedDefects, type NamedDefect } from './namedDefects';
 import {
   candidateIssues,

@@ -1,7 +1,7 @@
 /** Tests that reports say what control runs showed, and show a crash's request only in private. */
 import { findingKinds, findingOf, type Finding } from '../../models';
 import type { Controls } from '../../models/controls';
-import { failed } from '../checkResults';
+import { failed } from '../result/checkResults';
 import { bugReportOf } from '../writers/bugReport';
 import { chatMessageOf } from '../writers/chat';
 import { writeJson } from '../writers/json';

@@ -1,4 +1,4 @@
-import type { PropertyResult } from '../runReport';
+import type { PropertyResult } from '../result/runReport';
 import { nextCommandLines, type RunFiles } from './nextCommands';
 import { legacyFailure, reportWith } from './testing';
 

@@ -1,7 +1,7 @@
 /** The commands that a user is most likely to want after a run. */
 import { shellWord } from '../../src/base/helpers/shell';
-import { commandLineOf, pastable, withOptions } from '../invocation';
-import { overallVerdict, type RunReport } from '../runReport';
+import { commandLineOf, pastable, withOptions } from '../result/invocation';
+import { overallVerdict, type RunReport } from '../result/runReport';
 import { printable } from '../terminal';
 import { diagnose } from './diagnose';
 

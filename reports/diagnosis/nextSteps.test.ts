@@ -5,12 +5,12 @@ import { join } from 'node:path';
 
 import type { Crash, Finding } from '../../models/check';
 import { chatMessageOf } from '../writers/chat';
-import { failed } from '../checkResults';
-import type { CliInvocation } from '../invocation';
+import { failed } from '../result/checkResults';
+import type { CliInvocation } from '../result/invocation';
 import { mergeRuns } from '../mergeRuns';
 import { writeNights } from '../nights/writeNights';
-import { plainTitle, targetNameOf } from '../checkNames';
-import type { PropertyResult, RunReport } from '../runReport';
+import { plainTitle, targetNameOf } from '../result/checkNames';
+import type { PropertyResult, RunReport } from '../result/runReport';
 import { writeReports } from '../writeReports';
 import { writeHtml } from '../writers/html';
 import { writeJson } from '../writers/json';

@@ -1,7 +1,7 @@
 /** Summarizes a run: verdict counts per workload, and why checks were inconclusive or skipped. */
 import { groupBy } from '../../src/base/helpers/lists';
-import { splitCheckName, checkNameOf } from '../checkNames';
-import { groupDigits, verdictLabels, type PropertyResult, type Verdict } from '../runReport';
+import { splitCheckName, checkNameOf } from '../result/checkNames';
+import { groupDigits, verdictLabels, type PropertyResult, type Verdict } from '../result/runReport';
 import { legacySummary } from '../legacy/upgrade';
 
 const verdicts = ['ok', 'fail', 'unknown', 'skipped'] as const;

@@ -1,10 +1,10 @@
 /** The result of a run in a terminal: its order, its width, and the lines meant for copying. */
 import fc from 'fast-check';
 import type { Category } from '../../models/check';
-import { failed } from '../checkResults';
-import type { PropertyResult, RunReport } from '../runReport';
+import { failed } from '../result/checkResults';
+import type { PropertyResult, RunReport } from '../result/runReport';
 import { renderRows } from '../terminal';
-import { sampleReport } from '../testing';
+import { sampleReport } from '../result/testing';
 import { diagnose } from './diagnose';
 import { causeTitle } from './findingText';
 import { renderDiagnosis, type ScreenOptions } from './screen';

@@ -7,9 +7,9 @@
 import { counted, plural } from '../../src/base/helpers/words';
 import { COLUMNS_DEFAULT, copyable, fitLines, hanging, wrap } from '../../src/base/helpers/wrap';
 import { apiOverview } from '../apiTable';
-import { changeSections } from '../changeText';
-import { pastable } from '../invocation';
-import { groupDigits, overallVerdict, type RunReport, faultCountOf } from '../runReport';
+import { changeSections } from '../result/changeText';
+import { pastable } from '../result/invocation';
+import { groupDigits, overallVerdict, type RunReport, faultCountOf } from '../result/runReport';
 import {
   closingLines,
   colourize,

@@ -1,6 +1,6 @@
 /** Test fixtures: failed checks in the text-only format that older versions stored. */
-import type { PropertyResult, RunReport } from '../runReport';
-import { sampleReport } from '../testing';
+import type { PropertyResult, RunReport } from '../result/runReport';
+import { sampleReport } from '../result/testing';
 
 export function legacyFailure(
   id: string,

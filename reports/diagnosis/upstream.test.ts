@@ -1,5 +1,5 @@
 import { findingOf } from '../../models';
-import { failed } from '../checkResults';
+import { failed } from '../result/checkResults';
 import { issuesLike } from '../legacy/issuePatterns';
 import { diagnose } from './diagnose';
 import { legacyFailure } from './testing';

@@ -4,7 +4,7 @@
  * old one.
  */
 import type { Crash, Finding } from '../../models/check';
-import type { TargetReport } from '../runReport';
+import type { TargetReport } from '../result/runReport';
 import {
   affects,
   describeVersions,

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 
 import { parseKnownFailures, withKnown } from '../knownFailures';
-import type { PropertyResult } from '../runReport';
-import { sampleContradiction, sampleReport } from '../testing';
+import type { PropertyResult } from '../result/runReport';
+import { sampleContradiction, sampleReport } from '../result/testing';
 import { defects, type Defect } from './defects';
 import { diagnose } from '../diagnosis/diagnose';
-import { reproduceCommand } from '../diagnosis/reproduceCommand';
+import { reproduceCommand } from '../result/reproduceCommand';
 import {
   legacyFailure,
   lossyStoreFailures,

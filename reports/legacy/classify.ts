@@ -3,8 +3,8 @@
  * those versions wrote. Results of this version never come here; do not add patterns.
  */
 import { capitalized } from '../../src/base/helpers/words';
-import { placeOf, plainTitle, checkNameOf, checkIdOf } from '../checkNames';
-import type { Contradiction, PropertyResult } from '../runReport';
+import { placeOf, plainTitle, checkNameOf, checkIdOf } from '../result/checkNames';
+import type { Contradiction, PropertyResult } from '../result/runReport';
 import { defects, type Defect } from './defects';
 import { harmOfRule } from './ruleHarms';
 

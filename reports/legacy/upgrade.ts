@@ -3,9 +3,9 @@
  * reads: a finding, the failure that explains it, and the upstream issues that it looks like.
  */
 import { rankOf, type Finding } from '../../models/check';
-import { faultBefore } from '../faultWindows';
-import { placeOf, checkIdOf } from '../checkNames';
-import type { NamedHistory, PropertyResult } from '../runReport';
+import { faultBefore } from '../result/faultWindows';
+import { placeOf, checkIdOf } from '../result/checkNames';
+import type { NamedHistory, PropertyResult } from '../result/runReport';
 import { classify, crashed, type Classified } from './classify';
 import { defects } from './defects';
 import { issuesLike } from './issuePatterns';

@@ -2,9 +2,9 @@
 import { defineCheck, findingOf, type Check } from '../../models/check';
 import { bytesText, countText } from '../../src/etcd/advice/text';
 import { sum } from '../../src/base/helpers/lists';
-import { failed, passed, type CheckResult } from '../checkResults';
+import { failed, passed, type CheckResult } from '../result/checkResults';
 import { groupByNight, type Night } from './nights';
-import type { StoredRun } from './storedRuns';
+import type { StoredRun } from '../result/storedRuns';
 
 const advances = defineCheck({
   id: 'backup-advances',

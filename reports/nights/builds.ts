@@ -1,7 +1,7 @@
 /** The builds of a nightly job: how two of them differ, and which rerun replaces a run. */
-import { isDrill } from '../drills';
-import { optionValue } from '../invocation';
-import type { StoredRun } from './storedRuns';
+import { isDrill } from '../result/drills';
+import { optionValue } from '../result/invocation';
+import type { StoredRun } from '../result/storedRuns';
 
 /** The start of the `--baseline` of a nightly job. */
 export const ACCEPTED_PREFIX = 'accepted:';

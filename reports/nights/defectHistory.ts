@@ -5,13 +5,13 @@
  * replay of its plan makes it fixed, and then it is new again if it returns.
  */
 import { firstResult, groupBy } from '../../src/base/helpers/lists';
-import type { Replay } from '../changes';
-import { checkIdOf, splitCheckName } from '../checkNames';
+import type { Replay } from '../result/changes';
+import { checkIdOf, splitCheckName } from '../result/checkNames';
 import { currentName } from '../diagnosis/upstream';
-import { isDrill } from '../drills';
+import { isDrill } from '../result/drills';
 import { certainNamesOf, defectNamesIn, withoutFormer } from '../knownFailures';
-import type { PropertyResult } from '../runReport';
-import type { StoredRun } from './storedRuns';
+import type { PropertyResult } from '../result/runReport';
+import type { StoredRun } from '../result/storedRuns';
 
 /** Nightly results of a check, worst first. `broken` is a defect that an earlier night had. */
 export const nightStates = ['new', 'broken', 'unknown', 'known', 'ok', 'skipped'] as const;

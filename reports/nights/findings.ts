@@ -1,10 +1,10 @@
 /** Groups the results of the latest night into findings, and says how long each has been there. */
 import { isApiDeviation, rankOf } from '../../models/check';
 import { groupBy } from '../../src/base/helpers/lists';
-import { plainTitle, splitCheckName } from '../checkNames';
+import { plainTitle, splitCheckName } from '../result/checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
-import { isDrill } from '../drills';
-import type { PropertyResult } from '../runReport';
+import { isDrill } from '../result/drills';
+import type { PropertyResult } from '../result/runReport';
 import {
   isConclusive,
   isFailed,
@@ -13,7 +13,7 @@ import {
   type Nights,
   type NightState,
 } from './nights';
-import type { StoredRun } from './storedRuns';
+import type { StoredRun } from '../result/storedRuns';
 
 /** One problem on a target: a check that failed in some workloads, with its symptoms. */
 export interface NightlyFinding {

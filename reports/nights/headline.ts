@@ -1,7 +1,7 @@
 /** What the nightly report says first: its headline, missing results, and changed versions. */
 import { counted, listed, shortened } from '../../src/base/helpers/words';
-import { placeOf, splitCheckName } from '../checkNames';
-import { stateOf } from '../runReport';
+import { placeOf, splitCheckName } from '../result/checkNames';
+import { stateOf } from '../result/runReport';
 import { quotaForecasts } from './backupTrend';
 import { isSameJob } from './builds';
 import { failsNight, nightlyFindings } from './findings';

@@ -2,9 +2,9 @@
 import { escapeChat } from '../../src/base/helpers/escapes';
 import { firstResult, sum } from '../../src/base/helpers/lists';
 import { counted, listed } from '../../src/base/helpers/words';
-import { targetText } from '../checkNames';
+import { targetText } from '../result/checkNames';
 import { causeTitle, expiryLines, redactCause } from '../diagnosis/findingText';
-import { drillLines } from '../drills';
+import { drillLines } from '../result/drills';
 import { describeChange } from './builds';
 import {
   failsNight,
@@ -15,7 +15,7 @@ import {
 } from './findings';
 import { environmentChanges, nightHeadline, nightVerdict } from './headline';
 import type { Nights } from './nights';
-import type { StoredRun } from './storedRuns';
+import type { StoredRun } from '../result/storedRuns';
 
 /** Maximum number of findings in the message; the page lists all. */
 const FINDINGS_MAX = 5;

@@ -1,7 +1,7 @@
 /** Finds nightly runs that have no verdict, so that incomplete results do not look like a pass. */
-import { hasNoVerdict, type MissingRun } from '../runReport';
-import { missingShards, missingRun } from '../shards';
-import type { StoredRun } from './storedRuns';
+import { hasNoVerdict, type MissingRun } from '../result/runReport';
+import { missingShards, missingRun } from '../result/shards';
+import type { StoredRun } from '../result/storedRuns';
 
 function runsWithoutVerdict(runs: readonly StoredRun[]): readonly StoredRun[] {
   return runs.filter(

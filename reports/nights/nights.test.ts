@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import fc from 'fast-check';
-import type { PropertyResult, Verdict } from '../runReport';
-import { sampleReport } from '../testing';
+import type { PropertyResult, Verdict } from '../result/runReport';
+import { sampleReport } from '../result/testing';
 import { writeNightsSummary } from '../writers/nightsSummary';
 import { writeReports } from '../writeReports';
 import { nightlyFindings, streakOf } from './findings';
 import { nightStateOf, nightsOf } from './nights';
 import { nightHeadline } from './headline';
-import type { StoredRun } from './storedRuns';
+import type { StoredRun } from '../result/storedRuns';
 import { writeNights } from './writeNights';
 
 type CheckOutcome = Verdict | 'known';

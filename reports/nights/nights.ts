@@ -1,12 +1,12 @@
 /** Groups test runs by night, and tracks the checks and the defects of each target. */
 import { groupBy } from '../../src/base/helpers/lists';
-import type { Replay } from '../changes';
-import { checkNameOf } from '../checkNames';
-import type { MissingRun, PropertyResult } from '../runReport';
+import type { Replay } from '../result/changes';
+import { checkNameOf } from '../result/checkNames';
+import type { MissingRun, PropertyResult } from '../result/runReport';
 import { replaces } from './builds';
 import { DefectHistory, nightStates, type NightResult, type NightState } from './defectHistory';
 import { missingRunsIn } from './missing';
-import type { StoredRun, UnreadableRun } from './storedRuns';
+import type { StoredRun, UnreadableRun } from '../result/storedRuns';
 
 export { nightStates, type NightState };
 

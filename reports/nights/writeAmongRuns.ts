@@ -1,8 +1,8 @@
 /** Adds a run to a folder of runs. */
 import { dirname, resolve } from 'node:path';
 
-import type { RunReport } from '../runReport';
-import { updateLatestLink } from '../runs';
+import type { RunReport } from '../result/runReport';
+import { updateLatestLink } from '../result/runs';
 import { writeReports } from '../writeReports';
 import { writeNights } from './writeNights';
 

@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 
-import type { Verdict } from '../runReport';
+import type { Verdict } from '../result/runReport';
 import { writeAtomically } from '../../src/base/runtime/writeAtomically';
 import { writeNightsPage } from '../writers/nightsPage';
 import { writeNightsSummary } from '../writers/nightsSummary';
@@ -10,7 +10,7 @@ import { withTrendChecks } from './backupTrend';
 import { messageOf } from './message';
 import { nightsOf } from './nights';
 import { nightHeadline, nightVerdict } from './headline';
-import { storedRuns, type StoredRun } from './storedRuns';
+import { storedRuns, type StoredRun } from '../result/storedRuns';
 
 export interface NightsDocuments {
   /** The absolute path of each written file, by file name. */

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 
 import type { FaultRecord, Operation } from '../../src/history';
-import type { RunReport } from '../runReport';
-import { sampleReport } from '../testing';
+import type { RunReport } from '../result/runReport';
+import { sampleReport } from '../result/testing';
 import { writeHtml } from '../writers/html';
 import { failingRun, passingRun } from '../writers/testing';
 import { chromiumPath, launchBrowser, openRunPage, type OpenedPage } from './testing';

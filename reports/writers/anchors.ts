@@ -1,5 +1,5 @@
 /** The element ids of a run's page. Other pages and users link to them, so they are stable. */
-import type { PropertyResult } from '../runReport';
+import type { PropertyResult } from '../result/runReport';
 
 /** Returns the id of the element with the details of a check. */
 export function anchorOf({ id, counterexample }: PropertyResult): string {

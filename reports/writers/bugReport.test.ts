@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { findingKinds, findingOf, type Finding } from '../../models';
-import { failed } from '../checkResults';
+import { failed } from '../result/checkResults';
 import { diagnose } from '../diagnosis/diagnose';
 import { causeTitle } from '../diagnosis/findingText';
 import { reportWith } from '../diagnosis/testing';
-import type { Script } from '../runReport';
+import type { Script } from '../result/runReport';
 import { writeReports } from '../writeReports';
 import { bugReportOf } from './bugReport';
 

@@ -4,15 +4,15 @@ import { dirname, join } from 'node:path';
 
 import { escapeMarkdown } from '../../src/base/helpers/escapes';
 import { counted, listed } from '../../src/base/helpers/words';
-import { targetText } from '../checkNames';
+import { targetText } from '../result/checkNames';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { causeTitle, describeScript, findingDetails, scripted } from '../diagnosis/findingText';
 import { guaranteeOf } from '../diagnosis/guarantees';
-import { accessFlags, planCommand } from '../diagnosis/reproduceCommand';
+import { accessFlags, planCommand } from '../result/reproduceCommand';
 import { clusterSizeOf } from '../diagnosis/upstream';
 import { describeVulnerability } from '../diagnosis/vulnerability';
-import { optionValue, pastable } from '../invocation';
-import type { RunReport } from '../runReport';
+import { optionValue, pastable } from '../result/invocation';
+import type { RunReport } from '../result/runReport';
 import { writeAtomically } from '../../src/base/runtime/writeAtomically';
 import { codeBlock, detailLine } from './markdown';
 

@@ -1,7 +1,7 @@
 /** Renders the lists of what changed, for a terminal, for Markdown and for a page. */
 import { escapeMarkdown } from '../../src/base/helpers/escapes';
 import { fitLines, hanging } from '../../src/base/helpers/wrap';
-import { isMinor, type ChangeSection } from '../changeText';
+import { isMinor, type ChangeSection } from '../result/changeText';
 import { printable } from '../terminal';
 import { collapsible, section, tag, tags, type Markup } from './markup';
 

@@ -1,6 +1,6 @@
 /** Formats the summary of a run as a chat message. */
 import { escapeChat } from '../../src/base/helpers/escapes';
-import { changeSections } from '../changeText';
+import { changeSections } from '../result/changeText';
 import { diagnose } from '../diagnosis/diagnose';
 import {
   redactCause,
@@ -10,8 +10,8 @@ import {
   verdictSummary,
   upgradeLines,
 } from '../diagnosis/findingText';
-import { targetText } from '../checkNames';
-import type { RunReport } from '../runReport';
+import { targetText } from '../result/checkNames';
+import type { RunReport } from '../result/runReport';
 
 /** Maximum number of findings in the message; the report lists all. */
 const CAUSES_MAX = 5;

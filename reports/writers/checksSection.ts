@@ -11,7 +11,7 @@ import {
   checkStates,
   type PropertyResult,
   type RunReport,
-} from '../runReport';
+} from '../result/runReport';
 import { anchorOf, linkTo } from './anchors';
 import { counterexampleBody } from './counterexampleBody';
 import { collapsible, html, type Markup, type Content, tag, pill, section, tags } from './markup';

@@ -3,8 +3,8 @@
  * span gets a bar in its own row, so the text and the picture are one list.
  */
 import { capitalized } from '../../src/base/helpers/words';
-import { operationsIntro, timeSpanText } from '../contradictions';
-import type { ContradictingOperation, Contradiction } from '../runReport';
+import { operationsIntro, timeSpanText } from '../result/contradictions';
+import type { ContradictingOperation, Contradiction } from '../result/runReport';
 import { collapsible, html, type Markup, tag } from './markup';
 import { table } from './table';
 

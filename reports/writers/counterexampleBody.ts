@@ -1,7 +1,7 @@
 /** Renders the counterexample of a check, with links to its places on the timeline. */
-import { pastable } from '../invocation';
+import { pastable } from '../result/invocation';
 import { legacySteps } from '../legacy/steps';
-import type { NamedHistory, PropertyResult, CounterexampleStep } from '../runReport';
+import type { NamedHistory, PropertyResult, CounterexampleStep } from '../result/runReport';
 import { anchorOf, linkTo } from './anchors';
 import {
   contradictionProof,
@@ -16,10 +16,10 @@ import { copyable } from './findingDetails';
 import { collapsible, html, type Markup, tag } from './markup';
 import { historyOf, placesOf, type TimelinePlace } from './timelinePlaces';
 import type { History } from '../../src/history';
-import { faultWindows } from '../faultWindows';
-import { timeSpanText, plainOperation } from '../contradictions';
+import { faultWindows } from '../result/faultWindows';
+import { timeSpanText, plainOperation } from '../result/contradictions';
 import type { Finding } from '../../models/check';
-import { describeInvocation, describeCompletion } from '../describe';
+import { describeInvocation, describeCompletion } from '../result/describe';
 
 /** With more faults than this between the operations, the faults are left to the timeline. */
 const FAULT_ROWS_MAX = 10;

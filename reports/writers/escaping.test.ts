@@ -1,6 +1,6 @@
 /** Text from a store stays text in every place where a summary or a chat message quotes it. */
 import { chatMessageOf, type RunReport } from '..';
-import { sampleReport } from '../testing';
+import { sampleReport } from '../result/testing';
 import { writeMarkdown } from './markdown';
 import { failure } from './testing';
 

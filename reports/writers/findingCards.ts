@@ -2,7 +2,7 @@
 import type { Category } from '../../models/check';
 import type { RootCause } from '../diagnosis/diagnose';
 import { causeTitle, describeScript, scripted } from '../diagnosis/findingText';
-import type { NamedHistory, PropertyResult } from '../runReport';
+import type { NamedHistory, PropertyResult } from '../result/runReport';
 import { anchorOf, linkTo } from './anchors';
 import { bugReportPaths } from './bugReport';
 import { checkEntry, counterexampleBody, repeatsObservation } from './counterexampleBody';

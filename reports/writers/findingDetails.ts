@@ -2,7 +2,7 @@
 import type { RootCause } from '../diagnosis/diagnose';
 import { upstreamDetails } from '../diagnosis/upstream';
 import { findingDetails } from '../diagnosis/findingText';
-import { pastable } from '../invocation';
+import { pastable } from '../result/invocation';
 import { html, type Markup, type Content, tag } from './markup';
 
 /** Text with a button that copies it (`page/copy.js`). */

@@ -5,7 +5,7 @@
  * The most severe items are kept, in document order, and the omitted items are counted.
  */
 import { truncate } from '../../src/base/helpers/words';
-import { groupDigits } from '../runReport';
+import { groupDigits } from '../result/runReport';
 
 /** A part of a document that can be omitted. */
 export interface Piece {

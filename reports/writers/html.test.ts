@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 
 import { storedBy, versionsWith } from '../../properties/stored/testing/versions';
-import { comparisonLines, withSteps } from '../checkResults';
+import { comparisonLines, withSteps } from '../result/checkResults';
 import { diagnose } from '../diagnosis/diagnose';
 import { causeTitle } from '../diagnosis/findingText';
 import { mergeRuns } from '../mergeRuns';
-import { parseResultJson } from '../resultFile';
-import type { PropertyResult, RunReport } from '../runReport';
-import { sampleContradiction, sampleReport } from '../testing';
+import { parseResultJson } from '../result/resultFile';
+import type { PropertyResult, RunReport } from '../result/runReport';
+import { sampleContradiction, sampleReport } from '../result/testing';
 import { writeReports } from '../writeReports';
 import { writeHtml } from './html';
 import { writeJson } from './json';

@@ -6,10 +6,10 @@
  * which the scripts in `reports/page` draw from compact data (`columns.ts`).
  */
 import { apiSection } from '../apiTable';
-import { changeSections } from '../changeText';
+import { changeSections } from '../result/changeText';
 import { diagnose } from '../diagnosis/diagnose';
 import { pageFiles, pageStyle, uPlotFile, pageScript } from '../page/assets';
-import type { RunReport } from '../runReport';
+import type { RunReport } from '../result/runReport';
 import { changeMarkup } from './changeLists';
 import { checksSection, reasonsSection } from './checksSection';
 import { findingsSection } from './findingCards';

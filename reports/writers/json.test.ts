@@ -1,6 +1,6 @@
 /** Tests the reading of stored results. */
-import { commandLineOf } from '../invocation';
-import { parseResultJson } from '../resultFile';
+import { commandLineOf } from '../result/invocation';
+import { parseResultJson } from '../result/resultFile';
 import { writeJson } from './json';
 import { failingRun } from './testing';
 

@@ -2,9 +2,18 @@
 import { diagnose } from '../diagnosis/diagnose';
 import { upgradeAdviceFor } from '../diagnosis/upstreamUpgrades';
 import { causeRecord } from '../diagnosis/findingText';
-import { faultWindows, countDuringFaults } from '../faultWindows';
-import { RESULT_FORMAT_VERSION, type HistorySummary, type StoredResult } from '../resultFile';
-import { reportHeadline, overallVerdict, type NamedHistory, type RunReport } from '../runReport';
+import { faultWindows, countDuringFaults } from '../result/faultWindows';
+import {
+  RESULT_FORMAT_VERSION,
+  type HistorySummary,
+  type StoredResult,
+} from '../result/resultFile';
+import {
+  reportHeadline,
+  overallVerdict,
+  type NamedHistory,
+  type RunReport,
+} from '../result/runReport';
 
 export function summarizeHistory(named: NamedHistory): HistorySummary {
   const { name, file, history, counts: storedCounts } = named;

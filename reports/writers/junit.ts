@@ -4,9 +4,9 @@
  * A failed check is a failure with its counterexample. An inconclusive check is an error, because
  * the run must not look like a pass. A skipped check is skipped with its reason.
  */
-import { changeSections, describeTrial } from '../changeText';
+import { changeSections, describeTrial } from '../result/changeText';
 import { diagnose } from '../diagnosis/diagnose';
-import { plainTitle, checkNameOf, slugOf, targetLabel } from '../checkNames';
+import { plainTitle, checkNameOf, slugOf, targetLabel } from '../result/checkNames';
 import {
   evidencePhrases,
   overallVerdict,
@@ -14,7 +14,7 @@ import {
   type PropertyResult,
   type RunReport,
   type Verdict,
-} from '../runReport';
+} from '../result/runReport';
 import { redactResults, verdictSummary } from '../diagnosis/findingText';
 import { escapeHtml } from './markup';
 

@@ -15,9 +15,9 @@ import {
   type Detail,
 } from '../diagnosis/findingText';
 import { apiOverview } from '../apiTable';
-import { changeSections } from '../changeText';
-import { targetText } from '../checkNames';
-import { pastable } from '../invocation';
+import { changeSections } from '../result/changeText';
+import { targetText } from '../result/checkNames';
+import { pastable } from '../result/invocation';
 import {
   evidencePhrases,
   formatSeconds,
@@ -28,7 +28,7 @@ import {
   type PropertyResult,
   type RunReport,
   type Verdict,
-} from '../runReport';
+} from '../result/runReport';
 import { changeMarkdown } from './changeLists';
 import { firstLines, fitToSize, type Piece } from './fit';
 import { summarizeHistory } from './json';

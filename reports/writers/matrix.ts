@@ -1,6 +1,6 @@
 /** Renders a matrix of checks by workload. Checks that only one workload has are listed below. */
-import { splitCheckName, plainTitle, checkNameOf } from '../checkNames';
-import { evidencePhrases, type PropertyResult } from '../runReport';
+import { splitCheckName, plainTitle, checkNameOf } from '../result/checkNames';
+import { evidencePhrases, type PropertyResult } from '../result/runReport';
 import { html, type Markup, tag } from './markup';
 import { table } from './table';
 

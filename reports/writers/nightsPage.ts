@@ -18,7 +18,7 @@ import {
   type CheckTrack,
   type Night,
 } from '../nights/nights';
-import type { StoredRun } from '../nights/storedRuns';
+import type { StoredRun } from '../result/storedRuns';
 import { pageFiles, pageStyle } from '../page/assets';
 import {
   formatSeconds,
@@ -27,7 +27,7 @@ import {
   overallVerdict,
   stateOf,
   faultCountOf,
-} from '../runReport';
+} from '../result/runReport';
 import { anchorOf } from './anchors';
 import { formatDay, formatWeekday, formatTime } from './dates';
 import { findingMarkup } from './findingDetails';

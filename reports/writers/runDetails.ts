@@ -1,13 +1,13 @@
 /** Renders a run's notes, the command that repeats it, and its long tables, which are collapsed. */
-import { pastable } from '../invocation';
-import { formatSeconds, groupDigits, memberLines, type RunReport } from '../runReport';
+import { pastable } from '../result/invocation';
+import { formatSeconds, groupDigits, memberLines, type RunReport } from '../result/runReport';
 import { copyable } from './findingDetails';
 import { summarizeHistory } from './json';
 import { collapsible, html, type Markup, tags, tag, section } from './markup';
 import { table, numeric } from './table';
 import { labelledFaults } from './timelineSection';
 import { swatch } from './pictureControls';
-import { countDuringFaults } from '../faultWindows';
+import { countDuringFaults } from '../result/faultWindows';
 
 /** Notes beyond this number are collapsed. A merged report has those of all its runs. */
 const NOTES_SHOWN_MAX = 3;

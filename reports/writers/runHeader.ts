@@ -1,7 +1,7 @@
 /** Renders the top of a run's page: the store and the result, then the main facts of the run. */
 import { counted, plural } from '../../src/base/helpers/words';
-import { regressionCount } from '../changeText';
-import { targetText } from '../checkNames';
+import { regressionCount } from '../result/changeText';
+import { targetText } from '../result/checkNames';
 import type { RootCause } from '../diagnosis/diagnose';
 import { upgradeLines, verdictSummary } from '../diagnosis/findingText';
 import {
@@ -12,7 +12,7 @@ import {
   faultCountOf,
   type RunReport,
   type Verdict,
-} from '../runReport';
+} from '../result/runReport';
 import { formatTime } from './dates';
 import { summarizeHistory } from './json';
 import { html, type Markup } from './markup';

@@ -1,9 +1,9 @@
 /** Runs for the tests of the HTML report, with one finding for each form of counterexample. */
 import { findingOf, type Category, type FindingDetails } from '../../models/check';
 import type { FaultRecord, Operation } from '../../src/history';
-import { comparisonLines, failed, OFFENDING_MARK, withSteps } from '../checkResults';
-import type { Counterexample, NamedHistory, PropertyResult, RunReport } from '../runReport';
-import { sampleReport } from '../testing';
+import { comparisonLines, failed, OFFENDING_MARK, withSteps } from '../result/checkResults';
+import type { Counterexample, NamedHistory, PropertyResult, RunReport } from '../result/runReport';
+import { sampleReport } from '../result/testing';
 
 /** Returns 60 operations of 10 ms each, one every 100 ms. A fault lasts from 2 s to 3 s. */
 function historyNamed(name: string): NamedHistory {

@@ -2,8 +2,8 @@
 import { bucketsOf } from '../buckets';
 import { encodeColumns } from '../columns';
 import type { RootCause } from '../diagnosis/diagnose';
-import { faultWindows, type FaultWindow } from '../faultWindows';
-import type { FaultKind, NamedHistory, RunReport, PropertyResult } from '../runReport';
+import { faultWindows, type FaultWindow } from '../result/faultWindows';
+import type { FaultKind, NamedHistory, RunReport, PropertyResult } from '../result/runReport';
 import { anchorOf, linkTo } from './anchors';
 import { html, type Markup, type Content, tag } from './markup';
 import { checksOf, placesOf, timelineHistories } from './timelinePlaces';

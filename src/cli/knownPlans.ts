@@ -12,10 +12,10 @@ import { parsePlan, withFormatRepaired } from '../../chaos/plans/format/planFile
 import type { EarlierDefects } from '../../chaos/plans/triage/earlier';
 import { byProgress } from '../../chaos/plans/triage/stored';
 import type { KnownFailure } from '../../reports';
-import type { StoredPlan } from '../../reports/changes';
+import type { StoredPlan } from '../../reports/result/changes';
 import { isCurrent } from '../../reports/knownFailures';
 import { today } from '../../reports/knownLines';
-import { storedRuns } from '../../reports/nights/storedRuns';
+import { storedRuns } from '../../reports/result/storedRuns';
 import { isPlanOf, plansOfRun, withoutFixed } from '../../reports/storedPlans';
 import { rewriteText } from '../base/runtime/writeAtomically';
 import { orUsageError } from '../base/runtime/command/usageError';

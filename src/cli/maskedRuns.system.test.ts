@@ -12,8 +12,8 @@ import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
 import { describeWithEtcd } from '../../chaos/testing';
 import type { ApiTable } from '../../reports';
-import type { StoredResult } from '../../reports/resultFile';
-import { wordsIn } from '../../reports/testing';
+import type { StoredResult } from '../../reports/result/resultFile';
+import { wordsIn } from '../../reports/result/testing';
 import { op } from '../history';
 
 jest.setTimeout(600_000);

@@ -20,7 +20,7 @@ import { runProgram } from '../base/runtime/runProgram';
 import { postToWebhook } from './webhook';
 import type { Flags, OptionsOf } from './flags';
 import { printWarning } from './output';
-import { type CheckState, stateOf, faultCountOf } from '../../reports/runReport';
+import { type CheckState, stateOf, faultCountOf } from '../../reports/result/runReport';
 
 export const chatFlags = {
   '--webhook <url>': { help: 'post the result to a Slack-compatible webhook', parse: parseHttpUrl },

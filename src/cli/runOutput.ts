@@ -10,7 +10,7 @@ import {
   type RunReport,
 } from '../../reports';
 import { nextCommandLines } from '../../reports/diagnosis/nextCommands';
-import type { CliInvocation } from '../../reports/invocation';
+import type { CliInvocation } from '../../reports/result/invocation';
 import { notifyFlags } from './notify';
 import { exitCodeOf } from '../base/runtime/command/exitCodes';
 import { knownFlags } from './knownOptions';

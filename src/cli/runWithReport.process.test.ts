@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { writeNights, type RunReport } from '../../reports';
 import * as writer from '../../reports/writeReports';
-import { sampleReport } from '../../reports/testing';
+import { sampleReport } from '../../reports/result/testing';
 import { notifyRunFinished, metricsOf, reportUrlOf } from './notify';
 import { runWithReport, type ReportedRunPlan } from './runWithReport';
 import { runFlags } from './runOutput';

@@ -22,7 +22,7 @@ import {
   type TargetReport,
   writeAmongRuns,
 } from '../../reports';
-import { maskedResult } from '../../reports/maskedResult';
+import { maskedResult } from '../../reports/result/maskedResult';
 import { notifyRunFinished, type NotifyOptions } from './notify';
 import { markKnown, type KnownFile } from './knownOptions';
 import type { Shard } from '../base/helpers/shard';

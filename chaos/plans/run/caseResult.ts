@@ -1,7 +1,7 @@
 /** What one run of a plan gives, whether the model or a ledger has checked it. */
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Script } from '../../../reports/runReport';
+import type { Script } from '../../../reports/result/runReport';
 import type { Unsynced } from '../../../src/base/disk/crashState';
 import { maskFile } from '../../../src/base/runtime/secretFiles';
 import type { RunningCluster } from '../../targets/target';

@@ -1,5 +1,5 @@
 /** Compares a failure with the stored defects, by the rules and experiments of `sameness.ts`. */
-import type { Tally } from '../../../reports/changes';
+import type { Tally } from '../../../reports/result/changes';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import { containsPlan } from '../format/patterns';
 import type { Counterexample } from './defects';

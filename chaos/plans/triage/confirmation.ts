@@ -2,7 +2,7 @@
  * Decides whether a failure is real, for every kind of test. A wrong response proves itself. One
  * that a busy machine can cause must recur, and a timeout while our other work is held back.
  */
-import type { Tally } from '../../../reports/changes';
+import type { Tally } from '../../../reports/result/changes';
 import type { Failure } from '../run/failure';
 import { noRuns, withRun } from './rates';
 

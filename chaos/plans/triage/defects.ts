@@ -4,7 +4,7 @@
  */
 import type { Finding } from '../../../models';
 import type { BuildRuns, Tally } from '../../../models/check';
-import type { Script } from '../../../reports/runReport';
+import type { Script } from '../../../reports/result/runReport';
 import { panicFields } from '../../checks/crash';
 import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';

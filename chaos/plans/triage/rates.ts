@@ -2,7 +2,7 @@
  * Fisher's exact test on two counts of runs. It decides whether a build
  * has a defect more often than another, whether a defect is fixed, and whether a failure goes away.
  */
-import type { Tally } from '../../../reports/changes';
+import type { Tally } from '../../../reports/result/changes';
 
 /** How likely a split may be by chance. The worse a wrong answer is, the rarer it must be. */
 export const chanceLimits = { sameness: 0.001, regression: 0.0025, fixed: 0.02 } as const;

@@ -2,7 +2,7 @@
  * The defects that a run knows from the start. A defect is its stored plan, and a build has it if
  * that plan fails there. A stored defect that the build lacks excuses no other failure.
  */
-import type { Replay, StoredPlan, Tally } from '../../../reports/changes';
+import type { Replay, StoredPlan, Tally } from '../../../reports/result/changes';
 import { groupBy } from '../../../src/base/helpers/lists';
 import type { Plan } from '../format/plan';
 import { parsePlan, planText, type Shown } from '../format/planFile';

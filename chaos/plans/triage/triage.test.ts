@@ -1,6 +1,6 @@
 /** Tests each rule of the triage with a good and a bad case, on a stub of the store. */
 import { findingKinds } from '../../../models';
-import { changeSections } from '../../../reports/changeText';
+import { changeSections } from '../../../reports/result/changeText';
 import { op } from '../../../src/history';
 import { create } from '../../../src/etcd/kubernetes/requests';
 import { requestsFinding } from '../../searches/requests/findings';

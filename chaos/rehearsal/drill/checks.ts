@@ -2,8 +2,8 @@
 import { defineCheck, type Check } from '../../../models';
 import type { Category } from '../../../models/check';
 import { inconclusive, type CheckResult } from '../../../reports';
-import { timedSteps, type DrillFigures, type TimedStep } from '../../../reports/drills';
-import { formatSeconds } from '../../../reports/runReport';
+import { timedSteps, type DrillFigures, type TimedStep } from '../../../reports/result/drills';
+import { formatSeconds } from '../../../reports/result/runReport';
 import { bytesText } from '../../../src/etcd/advice';
 import { decided } from '../../runners/scenario';
 

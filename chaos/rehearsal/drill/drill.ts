@@ -10,8 +10,8 @@ import {
   drillLines,
   type DrillFigures,
   type TimedStep,
-} from '../../../reports/drills';
-import { formatSeconds, peakMemoryMiB, verdictLabels } from '../../../reports/runReport';
+} from '../../../reports/result/drills';
+import { formatSeconds, peakMemoryMiB, verdictLabels } from '../../../reports/result/runReport';
 import { MaintenanceService } from '../../../src/api';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { GIB, MIB } from '../../../src/base/helpers/sizes';

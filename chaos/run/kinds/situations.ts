@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 
 import { inconclusive, type PropertyResult } from '../../../reports';
-import { checkNameOf } from '../../../reports/checkNames';
+import { checkNameOf } from '../../../reports/result/checkNames';
 import { beside } from '../../waits/quiet';
 import { EarlyScripts } from '../../reproduce/runScripts';
 import { SituationJobs } from '../../runners/runSituations';

@@ -7,8 +7,8 @@ import type {
   Verdict,
   StricterResult,
 } from '../../../models';
-import { contradictionLines, contradictionOf } from '../../../reports/contradictions';
-import { timeScaleOf } from '../../../reports/clock';
+import { contradictionLines, contradictionOf } from '../../../reports/result/contradictions';
+import { timeScaleOf } from '../../../reports/result/clock';
 import { plural } from '../../base/helpers/words';
 import type { History } from '../../history';
 

@@ -5,7 +5,7 @@ import {
   type ModelResult,
   type RegisteredModel,
 } from '../../../models';
-import { timeScaleOf } from '../../../reports/clock';
+import { timeScaleOf } from '../../../reports/result/clock';
 import { shortened } from '../../base/helpers/words';
 import {
   formatValue,

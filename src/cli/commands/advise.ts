@@ -11,7 +11,7 @@ import {
   overallVerdict,
   type AdviceVerdict,
 } from '../../../reports';
-import { maskedResult } from '../../../reports/maskedResult';
+import { maskedResult } from '../../../reports/result/maskedResult';
 import { rewriteText, writeAtomically } from '../../base/runtime/writeAtomically';
 import {
   durationText,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { writeReports, type PropertyResult } from '../../../reports';
-import { sampleReport } from '../../../reports/testing';
+import { sampleReport } from '../../../reports/result/testing';
 import { ReportJob } from './testing/reportJob';
 
 let root: string;

@@ -11,9 +11,9 @@ import {
   chatMessageOf,
   type RunReport,
 } from '../../../reports';
-import { isDrill } from '../../../reports/drills';
+import { isDrill } from '../../../reports/result/drills';
 import { groupByNight } from '../../../reports/nights/nights';
-import { storedRuns } from '../../../reports/nights/storedRuns';
+import { storedRuns } from '../../../reports/result/storedRuns';
 import { withoutFixed } from '../../../reports/storedPlans';
 import { notify, chatFlags } from '../notify';
 import { accept, markKnown, knownFlags, type KnownFile } from '../knownOptions';

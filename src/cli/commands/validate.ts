@@ -18,9 +18,9 @@ import {
   type MarkableReport,
   type PropertyResult,
 } from '../../../reports';
-import { unacceptedCount } from '../../../reports/apiRows';
-import type { BaselineComparison } from '../../../reports/runReport';
-import { maskedResult } from '../../../reports/maskedResult';
+import { unacceptedCount } from '../../../reports/result/apiRows';
+import type { BaselineComparison } from '../../../reports/result/runReport';
+import { maskedResult } from '../../../reports/result/maskedResult';
 import { writeAtomically } from '../../base/runtime/writeAtomically';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
 import { exitCodeOf, exitCodes } from '../../base/runtime/command/exitCodes';

@@ -1,6 +1,6 @@
 /** Renders a fleet's self-contained status page, whose size does not grow with the job count. */
 import { pageStyle } from '../../../reports/page/assets';
-import { groupDigits } from '../../../reports/runReport';
+import { groupDigits } from '../../../reports/result/runReport';
 import {
   html,
   htmlDocument,

@@ -8,7 +8,7 @@ import { restoreToolFor } from '../../../chaos/rehearsal/restore';
 import { versionOf } from '../../../chaos/targets/binaryVersions';
 import { findBinary } from '../../../chaos/targets/etcdProcess';
 import type { CliInvocation } from '../../../reports';
-import { DRILL_TARGET, timedSteps, type DrillFigures } from '../../../reports/drills';
+import { DRILL_TARGET, timedSteps, type DrillFigures } from '../../../reports/result/drills';
 import { writeAtomically } from '../../base/runtime/writeAtomically';
 import { startTask } from '../../base/runtime/command/interrupt';
 import { orUsageError, UsageError } from '../../base/runtime/command/usageError';

@@ -10,7 +10,7 @@ import {
   verdictText,
   type RehearsalOutcome,
 } from './rehearsalText';
-import { verdictLabels } from '../../../reports/runReport';
+import { verdictLabels } from '../../../reports/result/runReport';
 import { plainPage } from '../../../reports/page/assets';
 
 export interface RehearsalContext {

@@ -15,7 +15,7 @@ import { exitCodes } from '../../../base/runtime/command/exitCodes';
 import { loadFailure } from '../../../simulator/sweep/failure';
 import type { CommandResult } from './runCommand';
 import { groupBy } from '../../../base/helpers/lists';
-import { peakMemoryMiB } from '../../../../reports/runReport';
+import { peakMemoryMiB } from '../../../../reports/result/runReport';
 
 export type JobOutcome = Pick<
   JobRecord,

@@ -1,6 +1,6 @@
 /** Every way from a failure that a run has seen to exit code 0. A new one needs an entry here. */
 import type { PropertyResult, RunReport } from '../../../../../reports';
-import { placeOf } from '../../../../../reports/checkNames';
+import { placeOf } from '../../../../../reports/result/checkNames';
 
 type Excuse = (failure: PropertyResult) => unknown;
 

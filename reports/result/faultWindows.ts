@@ -5,8 +5,8 @@
  * Both ends are conservative: an operation that overlaps the window may have been affected by the
  * fault, and an operation outside the window certainly was not.
  */
-import type { FaultRecord, Operation } from '../src/history';
-import type { PrecedingFault } from '../models/check';
+import type { FaultRecord, Operation } from '../../src/history';
+import type { PrecedingFault } from '../../models/check';
 
 export interface FaultWindow {
   readonly fault: string;

@@ -1,6 +1,6 @@
 /** Says what changed, in the words that the terminal, the summary, the page and the chat share. */
-import { groupBy, sum } from '../src/base/helpers/lists';
-import { counted } from '../src/base/helpers/words';
+import { groupBy, sum } from '../../src/base/helpers/lists';
+import { counted } from '../../src/base/helpers/words';
 import {
   CHANGED,
   type Reach,
@@ -10,7 +10,7 @@ import {
   type Trial,
 } from './changes';
 import { targetText } from './checkNames';
-import { planCommand } from './diagnosis/reproduceCommand';
+import { planCommand } from './reproduceCommand';
 import { stateOf, type PropertyResult, type RunReport } from './runReport';
 
 export type Changes = Pick<RunReport, 'baseline' | 'replays' | 'reach' | 'invocation'> &

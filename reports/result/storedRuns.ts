@@ -7,9 +7,9 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { targetLabels } from '../checkNames';
-import { type StoredResult, reportIn } from '../resultFile';
-import { type RunReport, peakMemoryMiB } from '../runReport';
+import { targetLabels } from './checkNames';
+import { type StoredResult, reportIn } from './resultFile';
+import { type RunReport, peakMemoryMiB } from './runReport';
 import { sum } from '../../src/base/helpers/lists';
 
 export interface StoredRun extends Omit<RunReport, 'histories' | 'series'> {

@@ -1,6 +1,6 @@
 /** Detects whether the times in a history are clock readings or only event positions. */
 
-import type { Operation } from '../src/history';
+import type { Operation } from '../../src/history';
 
 /** If a history spans less than this, its timestamps are treated as event indexes. */
 const CLOCK_SPAN_NS_MIN = 1e6;

@@ -1,7 +1,7 @@
 /** Describes an operation of any model in one line. etcd operations use the etcd model's format. */
-import { describeOutcome, describeRequest } from '../models/etcd/etcdDescribe';
-import { truncate } from '../src/base/helpers/words';
-import { isFields, formatValue, type Operation } from '../src/history';
+import { describeOutcome, describeRequest } from '../../models/etcd/etcdDescribe';
+import { truncate } from '../../src/base/helpers/words';
+import { isFields, formatValue, type Operation } from '../../src/history';
 
 const VALUE_CHARACTERS_MAX = 60;
 const TEXT_CHARACTERS_MAX = 480;

@@ -2,8 +2,8 @@
  * A pass needs evidence. Every result goes through `requireEvidence` before it is reported, and a
  * pass with less evidence than its check requires becomes inconclusive, with the reason.
  */
-import type { RequiredEvidence } from '../models/check';
-import type { History } from '../src/history';
+import type { RequiredEvidence } from '../../models/check';
+import type { History } from '../../src/history';
 import { asInconclusive, type CheckResult } from './checkResults';
 import { formatSeconds, groupDigits, type Evidence } from './runReport';
 import { hasResponse, unresponsiveTimeIn } from './unresponsiveTime';

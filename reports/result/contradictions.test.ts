@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { explainFailure, register } from '../models';
-import type { Operation } from '../src/history';
+import { explainFailure, register } from '../../models';
+import type { Operation } from '../../src/history';
 import {
   contradictionLines,
   contradictionOf,
@@ -12,10 +12,10 @@ import {
   readRun,
   writeReports,
   type RunReport,
-} from '.';
+} from '..';
 import { sampleContradiction, sampleReport } from './testing';
-import { writeHtml } from './writers/html';
-import { writeMarkdown } from './writers/markdown';
+import { writeHtml } from '../writers/html';
+import { writeMarkdown } from '../writers/markdown';
 
 function failedReport(): RunReport {
   const report = sampleReport();

@@ -1,5 +1,5 @@
 /** What a run says about change: how it compares with stored plans, and with a baseline. */
-import type { Tally } from '../models/check';
+import type { Tally } from '../../models/check';
 
 export type { Tally };
 

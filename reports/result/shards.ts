@@ -1,7 +1,7 @@
 /** Finds the runs of a job that produced no verdict, so that a report does not look complete. */
-import type { Shard } from '../src/base/helpers/shard';
+import type { Shard } from '../../src/base/helpers/shard';
 import type { MissingRun } from './runReport';
-import { groupBy } from '../src/base/helpers/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 
 interface ShardedRun {
   readonly label: string;

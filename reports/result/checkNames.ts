@@ -11,9 +11,9 @@ import {
   nameOfLabel,
   withoutPrefixes,
   workloadOfHistory,
-} from './legacy/labels';
+} from './legacyLabels';
 import { type PropertyResult, type TargetReport, checkStates, stateOf } from './runReport';
-import { groupBy } from '../src/base/helpers/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 
 /** Returns the name of the check, which is stable across runs. */
 export function checkNameOf({ promise, id }: Pick<PropertyResult, 'promise' | 'id'>): string {

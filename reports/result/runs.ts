@@ -8,8 +8,8 @@
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 
-import { makeDirectories } from '../src/base/runtime/makeDirectories';
-import { orUsageError } from '../src/base/runtime/command/usageError';
+import { makeDirectories } from '../../src/base/runtime/makeDirectories';
+import { orUsageError } from '../../src/base/runtime/command/usageError';
 
 /** Returns a name such as `2026-01-31T12-00-00.000Z`, which sorts by time and is portable. */
 export function runDirectoryName(startedAt: Date): string {

@@ -1,5 +1,5 @@
-import type { FaultRecord, Operation } from '../src/history';
-import { requireEvidence, type CheckResult, type PropertyResult } from '.';
+import type { FaultRecord, Operation } from '../../src/history';
+import { requireEvidence, type CheckResult, type PropertyResult } from '..';
 
 const SECOND = 1e9;
 

@@ -5,8 +5,8 @@
  * those decisions again from the stored data, so each field that they read is listed here. Such a
  * field must never hold free text from the user or the store.
  */
-import { isPlainWord } from '../src/base/helpers/credentials';
-import { withoutSecrets, withoutSecretsIn } from '../src/base/runtime/secrets';
+import { isPlainWord } from '../../src/base/helpers/credentials';
+import { withoutSecrets, withoutSecretsIn } from '../../src/base/runtime/secrets';
 
 /** Matches the paths that end in one of these fields. */
 function pathsTo(...lists: readonly string[]): RegExp {

@@ -4,8 +4,8 @@
  * `crucible check` prints these lines: the message, the marked operations, and an order that would
  * be valid without the operation that cannot be linearized.
  */
-import type { Counterexample as Found } from '../models';
-import type { Operation } from '../src/history';
+import type { Counterexample as Found } from '../../models';
+import type { Operation } from '../../src/history';
 import type { ContradictingOperation, Contradiction } from './runReport';
 
 const STEPS_SHOWN_MAX = 8;

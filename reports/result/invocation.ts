@@ -1,5 +1,5 @@
 /** A run's command line as data, so that options can be changed without parsing shell text. */
-import { shellWord } from '../src/base/helpers/shell';
+import { shellWord } from '../../src/base/helpers/shell';
 
 export interface CommandOption {
   /** The flag including its dashes: `--seed`. */

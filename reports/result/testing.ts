@@ -1,5 +1,5 @@
 /** A small sample run for report tests, with one check of each verdict. */
-import type { FaultRecord, History, Operation } from '../src/history';
+import type { FaultRecord, History, Operation } from '../../src/history';
 import type { Contradiction, RunReport } from './runReport';
 
 const SECOND = 1e9;

@@ -2,7 +2,7 @@
  * Constructors for check results. These functions are the only way to create a result, so a failure
  * always has a finding, and a pass always states the evidence that it requires.
  */
-import type { Check, Finding, RequiredEvidence } from '../models/check';
+import type { Check, Finding, RequiredEvidence } from '../../models/check';
 import type { Counterexample, CounterexampleStep, Evidence, PropertyResult } from './runReport';
 
 /** A check result with the fields that its verdict requires. Older stored results lack them. */

@@ -4,15 +4,15 @@
  * It holds plain data only, so that a later version can read a stored run and render it again.
  * Times are seconds since the start of the run unless a name says otherwise.
  */
-import { counted, listed, plural } from '../src/base/helpers/words';
-import type { History } from '../src/history';
-import type { Finding, RequiredEvidence } from '../models/check';
+import { counted, listed, plural } from '../../src/base/helpers/words';
+import type { History } from '../../src/history';
+import type { Finding, RequiredEvidence } from '../../models/check';
 import type { ApiRows } from './apiRows';
 import type { Reach, RecordSummary, Replay, ResponseChange, Trial } from './changes';
 import type { DrillFigures } from './drills';
 import type { CliInvocation } from './invocation';
-import { sum, groupBy } from '../src/base/helpers/lists';
-import type { Shard } from '../src/base/helpers/shard';
+import { sum, groupBy } from '../../src/base/helpers/lists';
+import type { Shard } from '../../src/base/helpers/shard';
 
 /** The outcome of a check. `skipped` never counts as a pass, and always comes with a reason. */
 export type Verdict = 'ok' | 'fail' | 'unknown' | 'skipped';

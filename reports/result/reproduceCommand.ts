@@ -1,8 +1,8 @@
 /** The command that reproduces a finding. */
-import { commandLineOf, optionValue, withOptions, type CliInvocation } from '../invocation';
-import { splitCheckName, placeOf, checkNameOf } from '../checkNames';
-import type { PropertyResult } from '../runReport';
-import { narrowedText } from '../legacy/labels';
+import { commandLineOf, optionValue, withOptions, type CliInvocation } from './invocation';
+import { splitCheckName, placeOf, checkNameOf } from './checkNames';
+import type { PropertyResult } from './runReport';
+import { narrowedText } from './legacyLabels';
 
 /** Returns the value of `--only` that makes `verify` run only the test in which a check failed. */
 function testsOf(part: string, property: PropertyResult): string {

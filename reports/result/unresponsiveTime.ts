@@ -1,5 +1,5 @@
 /** Measures how long a store responded to no request although no fault was active. */
-import type { History, Operation } from '../src/history';
+import type { History, Operation } from '../../src/history';
 import { faultWindows, type FaultWindow } from './faultWindows';
 
 /** Errors that mean that no member responded, as opposed to a rejection by a member. */

@@ -1,6 +1,6 @@
 /** The format of result.json, and how it is read back, so that its reports can be written again. */
-import type { History } from '../src/history';
-import { noteOption } from '../src/base/runtime/secrets';
+import type { History } from '../../src/history';
+import { noteOption } from '../../src/base/runtime/secrets';
 import { maskedResult } from './maskedResult';
 import type { HistoryCounts, NamedHistory, RunReport, Verdict } from './runReport';
 

@@ -1,7 +1,7 @@
 /** What a recovery drill measures, and how reports word it. */
-import { bytesText } from '../src/etcd/advice';
-import { countText } from '../src/etcd/advice/text';
-import { plural } from '../src/base/helpers/words';
+import { bytesText } from '../../src/etcd/advice';
+import { countText } from '../../src/etcd/advice/text';
+import { plural } from '../../src/base/helpers/words';
 import type { CliInvocation } from './invocation';
 
 export const timedSteps = [
