@@ -11,9 +11,9 @@ import { groupBy } from '../src/base/helpers/lists';
 import { counted } from '../src/base/helpers/words';
 import { targetText } from './result/checkNames';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
-import { isListedFor, isRefuted, listedNamesOf } from './diagnosis/listedDefects';
+import { isListedFor, isRefuted, listedNamesOf } from './defects/listedDefects';
 import { hasTargets } from './diagnosis/overview';
-import { upstreamIssues } from './diagnosis/upstreamIssues';
+import { upstreamIssues } from './defects/upstreamIssues';
 import {
   dependsOnOrder,
   entriesFor,

@@ -6,7 +6,7 @@ import type { StoredPlan } from './result/changes';
 import { slugOf } from './result/checkNames';
 import { separateCauses, type RootCause } from './diagnosis/diagnose';
 import type { DiagnosisInput } from './diagnosis/failures';
-import { issueWithId } from './diagnosis/upstream';
+import { issueWithId } from './defects/upstream';
 import {
   certainNamesOf,
   entriesFor,

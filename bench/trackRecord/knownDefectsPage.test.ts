@@ -1,5 +1,5 @@
-import { issueWithId } from '../../reports/diagnosis/upstream';
-import { affects } from '../../reports/diagnosis/upstreamIssue';
+import { issueWithId } from '../../reports/defects/upstream';
+import { affects } from '../../reports/defects/upstreamIssue';
 import { expectGeneratedPage } from '../../src/testing/generatedPage';
 import { builtInCheckIds } from '../../src/testing/reference/checksPage';
 import { knownDefectsPage } from './knownDefectsPage';

@@ -4,17 +4,17 @@
  * Only an upstream issue can say that a defect is fixed. Most defects depend on timing, so the page
  * infers nothing from a release in which a run did not see one.
  */
-import { namedDefects } from '../../reports/diagnosis/namedDefects';
-import { kineIssues } from '../../reports/diagnosis/kineIssues';
-import { describeIssue } from '../../reports/diagnosis/upstream';
+import { namedDefects } from '../../reports/defects/namedDefects';
+import { kineIssues } from '../../reports/defects/kineIssues';
+import { describeIssue } from '../../reports/defects/upstream';
 import {
   isUnreported,
   compareVersions,
   describeVersions,
   newestReleases,
   type UpstreamIssue,
-} from '../../reports/diagnosis/upstreamIssue';
-import { upstreamIssues } from '../../reports/diagnosis/upstreamIssues';
+} from '../../reports/defects/upstreamIssue';
+import { upstreamIssues } from '../../reports/defects/upstreamIssues';
 import { listed } from '../../src/base/helpers/words';
 import { code, codeList, page, table } from '../../src/testing/reference/markdown';
 import type { ReleaseRecord, Sighting } from './record';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { diagnose, type PropertyResult } from '../../reports';
 import { checkIdOf } from '../../reports/result/checkNames';
-import { compareVersions } from '../../reports/diagnosis/upstreamIssue';
+import { compareVersions } from '../../reports/defects/upstreamIssue';
 
 /** A defect seen in one release. It has no text, which could disclose an unreported crash. */
 export interface Sighting {

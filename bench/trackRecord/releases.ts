@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
 import { findOnPath } from '../../chaos/targets/etcdProcess';
-import { compareVersions, releaseLineOf } from '../../reports/diagnosis/upstreamIssue';
+import { compareVersions, releaseLineOf } from '../../reports/defects/upstreamIssue';
 import { programEnvironment } from '../../chaos/targets/programEnvironment';
 
 export interface Release {

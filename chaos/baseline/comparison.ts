@@ -7,7 +7,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { writeReports, type PropertyResult, type RunReport } from '../../reports';
-import { defectsListedFor, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import { defectsListedFor, savedPlansOf } from '../../reports/defects/listedDefects';
 import { hasVerdict } from '../../reports/result/runReport';
 import { groupBy } from '../../src/base/helpers/lists';
 import { isInternalError } from '../../src/base/helpers/internalError';

@@ -6,7 +6,7 @@ import { bySeverity } from '../../models/findingKinds';
 import { failed, type PropertyResult } from '../../reports';
 import type { Trial } from '../../reports/result/changes';
 import { checkIdOf, placeOf } from '../../reports/result/checkNames';
-import { isRefuted, listedDefectOf, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import { isRefuted, listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
 import { type Side, type Pair, otherSide, trialOf } from '../run/sides';
 import { Turns, allSettled } from '../schedule/limiter';
 import type { Machine } from '../waits/machine';

@@ -8,7 +8,7 @@ import {
   type Finding,
   type FindingDetails,
 } from '../../models';
-import { reasonPatternsOf } from '../../reports/diagnosis/upstream';
+import { reasonPatternsOf } from '../../reports/defects/upstream';
 import { withoutSecrets } from '../../src/base/runtime/secrets';
 import type { RunningCluster, UnexpectedExit } from '../targets/target';
 import { lastLine, panicOf, SURVIVAL } from '../targets/exitReason';

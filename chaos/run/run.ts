@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { withKnown, type KnownFailure, type RunReport, type TargetReport } from '../../reports';
 import type { Replay } from '../../reports/result/changes';
 import { checkIdOf } from '../../reports/result/checkNames';
-import { listedDefectOf, savedPlansOf } from '../../reports/diagnosis/listedDefects';
+import { listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
 import { today } from '../../reports/knownLines';
 import { hasVerdict } from '../../reports/result/runReport';
 import { openComparison, type Accept, type Baseline } from '../baseline/comparison';

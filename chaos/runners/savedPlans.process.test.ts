@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { candidateIssues } from '../../reports/diagnosis/upstream';
+import { candidateIssues } from '../../reports/defects/upstream';
 import type { KeyValue } from '../../src/api';
 import { op } from '../../src/history';
 import { SAVED_FOLDER } from '../plans/format/planFile';

@@ -8,7 +8,7 @@ import { basename, join } from 'node:path';
 import { findingKinds, findingOf, type Finding } from '../../models';
 import type { Outage } from '../../models/controls';
 import { comparisonLines, offendingAt } from '../../reports';
-import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
+import { INCIDENTAL } from '../../reports/defects/upstreamIssue';
 import { shortened } from '../../src/base/helpers/words';
 import { crashFinding } from '../checks/crash';
 import { planAsRun, type CaseResult } from '../plans/run/caseResult';

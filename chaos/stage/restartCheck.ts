@@ -4,7 +4,7 @@
  * the time that a situation measures.
  */
 import type { FindingKind } from '../../models';
-import { INCIDENTAL } from '../../reports/diagnosis/upstreamIssue';
+import { INCIDENTAL } from '../../reports/defects/upstreamIssue';
 import { isUnsupported, type EtcdClient } from '../../src/etcd/client';
 import { Undecided } from '../waits/errors';
 import { unlessUnsupported, Unsupported } from './errors';

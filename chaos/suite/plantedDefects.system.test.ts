@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 
 import type { Finding } from '../../models';
 import { packageDirectory } from '../../reports';
-import { candidateIssues } from '../../reports/diagnosis/upstream';
+import { candidateIssues } from '../../reports/defects/upstream';
 import { shellWord } from '../../src/base/helpers/shell';
 import type { MakeCluster } from '../stage';
 import { behindGrpcProxy } from '../targets/grpcProxy';

@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { candidateIssues } from '../../reports/diagnosis/upstream';
+import { candidateIssues } from '../../reports/defects/upstream';
 import { MIB } from '../../src/base/helpers/sizes';
 import { maskFile } from '../../src/base/runtime/secretFiles';
 import { noteVariables, withoutSecrets } from '../../src/base/runtime/secrets';

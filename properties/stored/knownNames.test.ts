@@ -7,8 +7,8 @@ import { situations } from '../../chaos/suite';
 import type { Defect } from '../../chaos/plans/triage/defects';
 import { findingOfDefect } from '../../chaos/plans/search/results';
 import { parseKnownFailures } from '../../reports';
-import { issueWithId } from '../../reports/diagnosis/upstream';
-import { affects } from '../../reports/diagnosis/upstreamIssue';
+import { issueWithId } from '../../reports/defects/upstream';
+import { affects } from '../../reports/defects/upstreamIssue';
 import { unmatchableNotes } from '../../reports/knownFailures';
 import { storedBy, versionsWith } from './testing/versions';
 

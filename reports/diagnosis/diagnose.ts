@@ -17,7 +17,7 @@ import { hasTargets } from './overview';
 import { reproduceCommand } from '../result/reproduceCommand';
 import { joinedCauses } from './joinedCauses';
 import type { RootCause } from './rootCause';
-import { issueWithId, type Upstream } from './upstream';
+import { issueWithId, type Upstream } from '../defects/upstream';
 import { publicTitle, vulnerabilityOf } from './vulnerability';
 import { shortened } from '../../src/base/helpers/words';
 

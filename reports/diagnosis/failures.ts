@@ -4,7 +4,7 @@ import type { CliInvocation } from '../result/invocation';
 import { upgrade } from '../legacy/upgrade';
 import { checkIdOf } from '../result/checkNames';
 import type { NamedHistory, PropertyResult, RunReport } from '../result/runReport';
-import { isRefuted } from './listedDefects';
+import { isRefuted } from '../defects/listedDefects';
 import {
   candidateIssues,
   clusterSizeOf,
@@ -13,7 +13,7 @@ import {
   type Candidate,
   type TestedStore,
   type Upstream,
-} from './upstream';
+} from '../defects/upstream';
 
 /** The fields of a `RunReport` that the diagnosis reads. Only the results are required. */
 export interface DiagnosisInput extends Pick<RunReport, 'properties' | 'replays'> {

@@ -17,7 +17,7 @@ import {
   type Changes,
 } from '../result/changeText';
 import type { RootCause } from './diagnose';
-import { upstreamDetails, type TestedStore } from './upstream';
+import { upstreamDetails, type TestedStore } from '../defects/upstream';
 import { upgradeSentence, upgradeAdviceFor } from './upstreamUpgrades';
 import { describeVulnerability, publicTitle } from './vulnerability';
 

@@ -1,7 +1,7 @@
 /** One defect of a run, with all failed checks that it explains. */
 import type { Category, Finding, Trigger } from '../../models/check';
 import type { PropertyResult } from '../result/runReport';
-import type { Upstream } from './upstream';
+import type { Upstream } from '../defects/upstream';
 import type { PossibleVulnerability } from './vulnerability';
 
 export interface RootCause {

@@ -1,8 +1,13 @@
 /** Finds the etcd release that fixes the most findings of a run, using the upstream issue table. */
 import { groupBy } from '../../src/base/helpers/lists';
 import type { RootCause } from './diagnose';
-import { isEtcd, issueWithId, releasesOf, type TestedStore } from './upstream';
-import { compareVersions, isFixedIn, releaseLineOf, newestReleases } from './upstreamIssue';
+import { isEtcd, issueWithId, releasesOf, type TestedStore } from '../defects/upstream';
+import {
+  compareVersions,
+  isFixedIn,
+  releaseLineOf,
+  newestReleases,
+} from '../defects/upstreamIssue';
 
 export interface FixingRelease {
   readonly version: string;

@@ -7,7 +7,7 @@
 import { firstResult, groupBy } from '../../src/base/helpers/lists';
 import type { Replay } from '../result/changes';
 import { checkIdOf, splitCheckName } from '../result/checkNames';
-import { currentName } from '../diagnosis/upstream';
+import { currentName } from '../defects/upstream';
 import { isDrill } from '../result/drills';
 import { certainNamesOf, defectNamesIn, withoutFormer } from '../knownFailures';
 import type { PropertyResult } from '../result/runReport';

@@ -1,6 +1,6 @@
 /** Renders the details and next steps of a finding, for the run page and the nightly page. */
 import type { RootCause } from '../diagnosis/diagnose';
-import { upstreamDetails } from '../diagnosis/upstream';
+import { upstreamDetails } from '../defects/upstream';
 import { findingDetails } from '../diagnosis/findingText';
 import { pastable } from '../result/invocation';
 import { html, type Markup, type Content, tag } from './markup';

@@ -3,7 +3,7 @@ import { escapeMarkdown, escapeTerminal, withoutMentions } from '../../src/base/
 import { counted, truncate } from '../../src/base/helpers/words';
 import { diagnose, type RootCause } from '../diagnosis/diagnose';
 import { partTable, reasonsOf } from '../diagnosis/overview';
-import { upstreamDetails } from '../diagnosis/upstream';
+import { upstreamDetails } from '../defects/upstream';
 import {
   redactCause,
   redactResults,

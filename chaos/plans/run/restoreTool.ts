@@ -1,7 +1,7 @@
 /** Restores a snapshot with etcd's own tool. */
 import { basename, dirname, join } from 'node:path';
 
-import { releaseLineOf } from '../../../reports/diagnosis/upstreamIssue';
+import { releaseLineOf } from '../../../reports/defects/upstreamIssue';
 import { isBefore } from '../../../src/etcd/advice';
 import { restore, restoreToolFor } from '../../rehearsal/restore';
 import { Unsupported } from '../../stage';

@@ -14,7 +14,7 @@ import {
   type Sender,
 } from '../../../models/controls';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
-import { candidateIssues } from '../../../reports/diagnosis/upstream';
+import { candidateIssues } from '../../../reports/defects/upstream';
 import { ownNames } from '../../../reports/knownFailures';
 import { op } from '../../../src/history';
 import { beside } from '../../waits/quiet';

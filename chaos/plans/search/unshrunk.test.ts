@@ -1,6 +1,6 @@
 /** Tests which upstream issue a finding gets if the deadline ended the run before its shrinking. */
 import { findingKinds } from '../../../models';
-import { candidateIssues, upstreamOf } from '../../../reports/diagnosis/upstream';
+import { candidateIssues, upstreamOf } from '../../../reports/defects/upstream';
 import { op } from '../../../src/history';
 import { kinds } from '../format/kinds';
 import type { Step } from '../format/plan';

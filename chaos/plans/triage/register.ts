@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../../models';
-import { listedNamesOf } from '../../../reports/diagnosis/listedDefects';
+import { listedNamesOf } from '../../../reports/defects/listedDefects';
 import type { Precedent } from '../../run/compare';
 import type { Plan } from '../format/plan';
 import { planText, writePlan } from '../format/planFile';

@@ -7,7 +7,7 @@
  * failures join the oldest group of their check. Groups bisected to the same build are merged, as
  * one bug can show in unrelated plans. The order of the results does not matter.
  */
-import { currentName } from '../../../reports/diagnosis/upstream';
+import { currentName } from '../../../reports/defects/upstream';
 import type { FoundFailure, JobRecord } from './record';
 import { addTo, groupBy } from '../../base/helpers/lists';
 

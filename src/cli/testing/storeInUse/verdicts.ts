@@ -1,6 +1,6 @@
 /** Checks that a command exited as expected, without false alarms. */
-import { issueWithId } from '../../../../reports/diagnosis/upstream';
-import { affects } from '../../../../reports/diagnosis/upstreamIssue';
+import { issueWithId } from '../../../../reports/defects/upstream';
+import { affects } from '../../../../reports/defects/upstreamIssue';
 import { exitCodes } from '../../../base/runtime/command/exitCodes';
 import type { CliExit } from './crucibleProcess';
 import { summarizeProblems, type SideEffectCheck } from './sideEffects';

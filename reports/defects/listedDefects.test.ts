@@ -7,9 +7,9 @@ import { updateKnown } from '../knownUpdate';
 import { nightlyFindings } from '../nights/findings';
 import { nightsOf } from '../nights/nights';
 import type { PropertyResult, RunReport, Verdict } from '../result/runReport';
-import { diagnose } from './diagnose';
+import { diagnose } from '../diagnosis/diagnose';
 import { defectsListedFor, listedDefectOf, savedPlansOf } from './listedDefects';
-import { legacyFailure, reportWith } from './testing';
+import { legacyFailure, reportWith } from '../diagnosis/testing';
 import { upstreamIssues } from './upstreamIssues';
 
 const TODAY = '2026-12-31';
