@@ -335,7 +335,7 @@ describe('files', () => {
   });
 
   it('constants are UPPER_CASE for numbers, strings and patterns, and otherwise camelCase', () => {
-    const current = sources.filter(({ path }) => !isBelow(path, 'reports/legacy'));
+    const current = sources.filter(({ path }) => !isBelow(path, 'reports/verdict/legacy'));
     expect(findings(current, misnamedConstants, codeOf)).toEqual([]);
     const text = 'const limitMs = 5_000;\nconst LIMITS = { ms: 1 };\nconst MIB = 2 ** 20;';
     expect(findings([{ ...current[0]!, text }], misnamedConstants, codeOf)).toHaveLength(3);

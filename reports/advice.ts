@@ -19,7 +19,7 @@ import {
 } from '../src/etcd/advice';
 import { escapeChat } from '../src/base/helpers/escapes';
 import { COLUMNS_DEFAULT, fitLines, hanging } from '../src/base/helpers/wrap';
-import { adviceHeadline } from './adviceVerdict';
+import { adviceHeadline } from './verdict/adviceVerdict';
 import { html, pill, tags, tag, section } from './writers/markup';
 import { table, numeric } from './writers/table';
 import { plainPage } from './page/assets';

@@ -6,11 +6,11 @@ import fc from 'fast-check';
 import { storedBy } from '../properties/stored/testing/versions';
 import type * as Secrets from '../src/base/runtime/secrets';
 import { targetLabel } from './result/checkNames';
-import { diagnose } from './diagnosis/diagnose';
+import { diagnose } from './verdict/diagnose';
 import type * as Masking from './result/maskedResult';
 import { parseResultJson } from './result/resultFile';
 import { overallVerdict, type RunReport } from './result/runReport';
-import { plansOfRun } from './storedPlans';
+import { plansOfRun } from './verdict/known/storedPlans';
 import { wordsIn } from './result/testing';
 
 function maskingOf(values: readonly string[]): typeof Masking {

@@ -9,8 +9,8 @@ import { cpSync, existsSync, mkdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
 import { counted } from '../src/base/helpers/words';
-import { hasTargets as hasSeveralTargets } from './diagnosis/overview';
-import { foldRuns, type NamedRun } from './foldRuns';
+import { hasTargets as hasSeveralTargets } from './verdict/overview';
+import { foldRuns, type NamedRun } from './verdict/foldRuns';
 import {
   placeOf,
   plainTitle,

@@ -1,7 +1,7 @@
 /** The regressions that different tests have found are joined only by experiment. */
 import { findingOf } from '../../models';
 import { regressionCount } from '../../reports/result/changeText';
-import { legacyFailure, reportWith } from '../../reports/diagnosis/testing';
+import { legacyFailure, reportWith } from '../../reports/verdict/testing';
 import type { Step } from '../plans/format/plan';
 import { planText } from '../plans/format/planFile';
 import {

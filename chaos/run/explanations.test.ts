@@ -1,9 +1,9 @@
 /** The failures that a wrong row explains are one finding with it, and no other failure is. */
 import { findingKinds, findingOf } from '../../models';
 import type { PropertyResult } from '../../reports';
-import { diagnose } from '../../reports/diagnosis/diagnose';
-import { legacyFailure, reportWith } from '../../reports/diagnosis/testing';
-import { withKnown } from '../../reports/knownFailures';
+import { diagnose } from '../../reports/verdict/diagnose';
+import { legacyFailure, reportWith } from '../../reports/verdict/testing';
+import { withKnown } from '../../reports/verdict/known/knownFailures';
 import { op } from '../../src/history';
 import { planText } from '../plans/format/planFile';
 import { failureOfRow, signatureOfRow } from '../validate/results';

@@ -9,7 +9,7 @@ import { findingKinds, type Finding } from '../../models';
 import { rankOf, type Category } from '../../models/check';
 import type { PropertyResult } from '../../reports';
 import { checkIdOf, placeOf } from '../../reports/result/checkNames';
-import { mayBeTorn, ownNames } from '../../reports/knownFailures';
+import { mayBeTorn, ownNames } from '../../reports/verdict/known/knownFailures';
 import { kinds } from '../plans/format/kinds';
 import { parsePlan } from '../plans/format/planFile';
 import { effectsOfRows } from '../validate/effects';

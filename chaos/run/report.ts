@@ -9,7 +9,7 @@ import {
   type RunReport,
   type TargetReport,
 } from '../../reports';
-import { foldRuns, type NamedRun } from '../../reports/foldRuns';
+import { foldRuns, type NamedRun } from '../../reports/verdict/foldRuns';
 import type { ChaosResult } from '../runners/options';
 
 export interface ReportOptions {

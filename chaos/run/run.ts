@@ -5,7 +5,7 @@ import { withKnown, type KnownFailure, type RunReport, type TargetReport } from 
 import type { Replay } from '../../reports/result/changes';
 import { checkIdOf } from '../../reports/result/checkNames';
 import { listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
-import { today } from '../../reports/knownLines';
+import { today } from '../../reports/verdict/known/knownLines';
 import { hasVerdict } from '../../reports/result/runReport';
 import { openComparison, type Accept, type Baseline } from '../baseline/comparison';
 import { announcer } from '../schedule/announcer';

@@ -2,14 +2,14 @@
 import { savedSituations } from '../../chaos/runners/savedPlans';
 import { findingKinds, findingOf } from '../../models';
 import type { Replay } from '../result/changes';
-import { withKnown } from '../knownFailures';
-import { updateKnown } from '../knownUpdate';
+import { withKnown } from '../verdict/known/knownFailures';
+import { updateKnown } from '../verdict/known/knownUpdate';
 import { nightlyFindings } from '../nights/findings';
 import { nightsOf } from '../nights/nights';
 import type { PropertyResult, RunReport, Verdict } from '../result/runReport';
-import { diagnose } from '../diagnosis/diagnose';
+import { diagnose } from '../verdict/diagnose';
 import { defectsListedFor, listedDefectOf, savedPlansOf } from './listedDefects';
-import { legacyFailure, reportWith } from '../diagnosis/testing';
+import { legacyFailure, reportWith } from '../verdict/testing';
 import { upstreamIssues } from './upstreamIssues';
 
 const TODAY = '2026-12-31';

@@ -1,8 +1,8 @@
 import { findingOf } from '../../models';
 import { failed } from '../result/checkResults';
-import { issuesLike } from '../legacy/issuePatterns';
-import { diagnose } from '../diagnosis/diagnose';
-import { legacyFailure } from '../diagnosis/testing';
+import { issuesLike } from '../verdict/legacy/issuePatterns';
+import { diagnose } from '../verdict/diagnose';
+import { legacyFailure } from '../verdict/testing';
 import { upstreamOf as matching, type TestedStore } from './upstream';
 
 const upstreamOf = (rule: string, text: string, store: TestedStore) =>

@@ -7,9 +7,9 @@ import { mergeRuns, writeNights, writeReports, type RunReport } from '..';
 import { sampleReport } from '../result/testing';
 import { writeHtml } from '../writers/html';
 import { writeMarkdown } from '../writers/markdown';
-import { diagnose } from './diagnose';
+import { diagnose } from '../verdict/diagnose';
 import { renderDiagnosis } from './screen';
-import { legacyFailure, lossyStoreFailures, reportWith } from './testing';
+import { legacyFailure, lossyStoreFailures, reportWith } from '../verdict/testing';
 
 const report = reportWith(...lossyStoreFailures);
 const LOSS_TITLE = 'After kill all at 2.1 s, 107 acknowledged changes were gone';

@@ -16,10 +16,10 @@ import {
   describeTrial,
   type Changes,
 } from '../result/changeText';
-import type { RootCause } from './diagnose';
+import type { RootCause } from '../verdict/diagnose';
 import { upstreamDetails, type TestedStore } from '../defects/upstream';
-import { upgradeSentence, upgradeAdviceFor } from './upstreamUpgrades';
-import { describeVulnerability, publicTitle } from './vulnerability';
+import { upgradeSentence, upgradeAdviceFor } from '../verdict/upstreamUpgrades';
+import { describeVulnerability, publicTitle } from '../verdict/vulnerability';
 
 /** Returns the one-line headline of a finding. */
 export function causeTitle(cause: RootCause): string {

@@ -1,6 +1,6 @@
 import type { PropertyResult } from '../result/runReport';
 import { nextCommandLines, type RunFiles } from './nextCommands';
-import { legacyFailure, reportWith } from './testing';
+import { legacyFailure, reportWith } from '../verdict/testing';
 
 const invocation = { name: 'verify', operands: [], options: [{ flag: '--quick' }] };
 const passed: PropertyResult = { id: 'a', title: 'a', verdict: 'ok', evidence: {} };

@@ -3,7 +3,7 @@ import { shellWord } from '../../src/base/helpers/shell';
 import { commandLineOf, pastable, withOptions } from '../result/invocation';
 import { overallVerdict, type RunReport } from '../result/runReport';
 import { printable } from '../terminal';
-import { diagnose } from './diagnose';
+import { diagnose } from '../verdict/diagnose';
 
 export interface RunFiles {
   readonly directory: string;

@@ -16,9 +16,9 @@ import { writeHtml } from '../writers/html';
 import { writeJson } from '../writers/json';
 import { writeJunit } from '../writers/junit';
 import { writeMarkdown } from '../writers/markdown';
-import { diagnose } from './diagnose';
+import { diagnose } from '../verdict/diagnose';
 import { renderDiagnosis } from './screen';
-import { reportWith, legacyMismatch } from './testing';
+import { reportWith, legacyMismatch } from '../verdict/testing';
 import { findingDetails, upgradeLines } from './findingText';
 
 let root: string;

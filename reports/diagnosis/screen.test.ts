@@ -5,10 +5,10 @@ import { failed } from '../result/checkResults';
 import type { PropertyResult, RunReport } from '../result/runReport';
 import { renderRows } from '../terminal';
 import { sampleReport } from '../result/testing';
-import { diagnose } from './diagnose';
+import { diagnose } from '../verdict/diagnose';
 import { causeTitle } from './findingText';
 import { renderDiagnosis, type ScreenOptions } from './screen';
-import { legacyFailure, lossyStoreFailures, reportWith } from './testing';
+import { legacyFailure, lossyStoreFailures, reportWith } from '../verdict/testing';
 
 function linesOf(report: RunReport, options: Partial<ScreenOptions> = {}): readonly string[] {
   const screen = { colours: false, ...options };

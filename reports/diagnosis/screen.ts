@@ -19,9 +19,9 @@ import {
   type TerminalOptions,
 } from '../terminal';
 import { changeLines } from '../writers/changeLists';
-import { diagnose, type RootCause } from './diagnose';
+import { diagnose, type RootCause } from '../verdict/diagnose';
 import { causeTitle, findingDetails, upgradeLines, verdictSummary, scripted } from './findingText';
-import { operationsOf, reasonsOf } from './overview';
+import { operationsOf, reasonsOf } from '../verdict/overview';
 
 export interface ScreenOptions extends TerminalOptions {
   /** Whether to show every finding in full, and to list the known ones. Default false. */

@@ -9,7 +9,7 @@ import type { Replay } from '../result/changes';
 import { checkIdOf, splitCheckName } from '../result/checkNames';
 import { currentName } from '../defects/upstream';
 import { isDrill } from '../result/drills';
-import { certainNamesOf, defectNamesIn, withoutFormer } from '../knownFailures';
+import { certainNamesOf, defectNamesIn, withoutFormer } from '../verdict/known/knownFailures';
 import type { PropertyResult } from '../result/runReport';
 import type { StoredRun } from '../result/storedRuns';
 

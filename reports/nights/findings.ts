@@ -2,7 +2,7 @@
 import { isApiDeviation, rankOf } from '../../models/check';
 import { groupBy } from '../../src/base/helpers/lists';
 import { plainTitle, splitCheckName } from '../result/checkNames';
-import { diagnose, type RootCause } from '../diagnosis/diagnose';
+import { diagnose, type RootCause } from '../verdict/diagnose';
 import { isDrill } from '../result/drills';
 import type { PropertyResult } from '../result/runReport';
 import {

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 
 import { findingKinds, findingOf, type Finding } from '../../models';
 import { failed } from '../result/checkResults';
-import { diagnose } from '../diagnosis/diagnose';
+import { diagnose } from '../verdict/diagnose';
 import { causeTitle } from '../diagnosis/findingText';
-import { reportWith } from '../diagnosis/testing';
+import { reportWith } from '../verdict/testing';
 import type { Script } from '../result/runReport';
 import { writeReports } from '../writeReports';
 import { bugReportOf } from './bugReport';

@@ -1,7 +1,7 @@
 /** Formats the summary of a run as a chat message. */
 import { escapeChat } from '../../src/base/helpers/escapes';
 import { changeSections } from '../result/changeText';
-import { diagnose } from '../diagnosis/diagnose';
+import { diagnose } from '../verdict/diagnose';
 import {
   redactCause,
   causeTitle,

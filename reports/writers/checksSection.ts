@@ -1,7 +1,7 @@
 /** Renders the checks of a run, collapsed by verdict, and the reasons of an inconclusive run. */
 import { groupBy } from '../../src/base/helpers/lists';
 import { capitalized, counted, truncate } from '../../src/base/helpers/words';
-import type { RootCause } from '../diagnosis/diagnose';
+import type { RootCause } from '../verdict/diagnose';
 import {
   evidencePhrases,
   groupDigits,

@@ -1,6 +1,6 @@
 /** Renders the counterexample of a check, with links to its places on the timeline. */
 import { pastable } from '../result/invocation';
-import { legacySteps } from '../legacy/steps';
+import { legacySteps } from '../verdict/legacy/steps';
 import type { NamedHistory, PropertyResult, CounterexampleStep } from '../result/runReport';
 import { anchorOf, linkTo } from './anchors';
 import {

@@ -1,6 +1,6 @@
 /** Renders the findings on a run's page: a numbered list, then a card for each finding. */
 import type { Category } from '../../models/check';
-import type { RootCause } from '../diagnosis/diagnose';
+import type { RootCause } from '../verdict/diagnose';
 import { causeTitle, describeScript, scripted } from '../diagnosis/findingText';
 import type { NamedHistory, PropertyResult } from '../result/runReport';
 import { anchorOf, linkTo } from './anchors';

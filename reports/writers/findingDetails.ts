@@ -1,5 +1,5 @@
 /** Renders the details and next steps of a finding, for the run page and the nightly page. */
-import type { RootCause } from '../diagnosis/diagnose';
+import type { RootCause } from '../verdict/diagnose';
 import { upstreamDetails } from '../defects/upstream';
 import { findingDetails } from '../diagnosis/findingText';
 import { pastable } from '../result/invocation';

@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 
 import { storedBy, versionsWith } from '../../properties/stored/testing/versions';
 import { comparisonLines, withSteps } from '../result/checkResults';
-import { diagnose } from '../diagnosis/diagnose';
+import { diagnose } from '../verdict/diagnose';
 import { causeTitle } from '../diagnosis/findingText';
 import { mergeRuns } from '../mergeRuns';
 import { parseResultJson } from '../result/resultFile';

@@ -7,7 +7,7 @@
  */
 import { apiSection } from '../apiTable';
 import { changeSections } from '../result/changeText';
-import { diagnose } from '../diagnosis/diagnose';
+import { diagnose } from '../verdict/diagnose';
 import { pageFiles, pageStyle, uPlotFile, pageScript } from '../page/assets';
 import type { RunReport } from '../result/runReport';
 import { changeMarkup } from './changeLists';

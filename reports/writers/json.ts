@@ -1,6 +1,6 @@
 /** Writes result.json, the machine-readable report. Histories are stored next to it as JSONL. */
-import { diagnose } from '../diagnosis/diagnose';
-import { upgradeAdviceFor } from '../diagnosis/upstreamUpgrades';
+import { diagnose } from '../verdict/diagnose';
+import { upgradeAdviceFor } from '../verdict/upstreamUpgrades';
 import { causeRecord } from '../diagnosis/findingText';
 import { faultWindows, countDuringFaults } from '../result/faultWindows';
 import {

@@ -5,7 +5,7 @@
  * the run must not look like a pass. A skipped check is skipped with its reason.
  */
 import { changeSections, describeTrial } from '../result/changeText';
-import { diagnose } from '../diagnosis/diagnose';
+import { diagnose } from '../verdict/diagnose';
 import { plainTitle, checkNameOf, slugOf, targetLabel } from '../result/checkNames';
 import {
   evidencePhrases,

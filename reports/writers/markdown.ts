@@ -1,8 +1,8 @@
 /** summary.md: the verdict for a pull request or a CI job page. */
 import { escapeMarkdown, escapeTerminal, withoutMentions } from '../../src/base/helpers/escapes';
 import { counted, truncate } from '../../src/base/helpers/words';
-import { diagnose, type RootCause } from '../diagnosis/diagnose';
-import { partTable, reasonsOf } from '../diagnosis/overview';
+import { diagnose, type RootCause } from '../verdict/diagnose';
+import { partTable, reasonsOf } from '../verdict/overview';
 import { upstreamDetails } from '../defects/upstream';
 import {
   redactCause,

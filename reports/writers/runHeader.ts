@@ -2,7 +2,7 @@
 import { counted, plural } from '../../src/base/helpers/words';
 import { regressionCount } from '../result/changeText';
 import { targetText } from '../result/checkNames';
-import type { RootCause } from '../diagnosis/diagnose';
+import type { RootCause } from '../verdict/diagnose';
 import { upgradeLines, verdictSummary } from '../diagnosis/findingText';
 import {
   formatSeconds,

@@ -3,7 +3,7 @@
  *
  * Invariant: a place exists only if the timeline can show it, so a link to a place is never dead.
  */
-import type { RootCause } from '../diagnosis/diagnose';
+import type { RootCause } from '../verdict/diagnose';
 import type { NamedHistory, PropertyResult } from '../result/runReport';
 
 /** A part of one history's timeline. `page/page.js` zooms to it. */

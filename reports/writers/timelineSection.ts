@@ -1,7 +1,7 @@
 /** Renders the timeline section of a run's page, and the data from which scripts draw it. */
 import { bucketsOf } from '../buckets';
 import { encodeColumns } from '../columns';
-import type { RootCause } from '../diagnosis/diagnose';
+import type { RootCause } from '../verdict/diagnose';
 import { faultWindows, type FaultWindow } from '../result/faultWindows';
 import type { FaultKind, NamedHistory, RunReport, PropertyResult } from '../result/runReport';
 import { anchorOf, linkTo } from './anchors';

@@ -8,9 +8,13 @@ import {
   type KnownFailure,
   type MarkableReport,
 } from '../../reports';
-import { describeExpiry, isCurrent, unmatchableNotes } from '../../reports/knownFailures';
-import { KNOWN_BYTES_MAX, today } from '../../reports/knownLines';
-import { acceptedPlans } from '../../reports/storedPlans';
+import {
+  describeExpiry,
+  isCurrent,
+  unmatchableNotes,
+} from '../../reports/verdict/known/knownFailures';
+import { KNOWN_BYTES_MAX, today } from '../../reports/verdict/known/knownLines';
+import { acceptedPlans } from '../../reports/verdict/known/storedPlans';
 import { realPathOf, rewriteText } from '../base/runtime/writeAtomically';
 import { counted } from '../base/helpers/words';
 import { readText } from '../base/runtime/textFile';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { writeReports } from '../../reports';
-import { lossyStoreFailures, reportWith } from '../../reports/diagnosis/testing';
+import { lossyStoreFailures, reportWith } from '../../reports/verdict/testing';
 import { ProgressLine } from '../base/runtime/command/progress';
 
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');

@@ -1,5 +1,5 @@
 /** Tests what the rows of the lasting faults imply for clusters and reports. */
-import { otherFaults } from '../../../reports/diagnosis/joinedCauses';
+import { otherFaults } from '../../../reports/verdict/joinedCauses';
 import { needProxies } from '../../targets/abilities';
 import { clusterOptionsFor } from '../run/needs';
 import { faultNames, lastingFaults } from './shapes';

@@ -15,7 +15,7 @@ import {
 } from '../../../models/controls';
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { candidateIssues } from '../../../reports/defects/upstream';
-import { ownNames } from '../../../reports/knownFailures';
+import { ownNames } from '../../../reports/verdict/known/knownFailures';
 import { op } from '../../../src/history';
 import { beside } from '../../waits/quiet';
 import { unlessAborted } from '../../waits/wait';

@@ -1,5 +1,5 @@
 /** Tests what a search and its triage make of the failures that a deadline cuts short. */
-import { plansOfRun } from '../../../reports/storedPlans';
+import { plansOfRun } from '../../../reports/verdict/known/storedPlans';
 import { pause } from '../../waits/wait';
 import { restart } from '../format/plan';
 import { failureOfCrash } from '../run/failure';

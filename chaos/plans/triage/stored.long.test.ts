@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import type { CheckResult } from '../../../reports';
-import { plansOfRun } from '../../../reports/storedPlans';
+import { plansOfRun } from '../../../reports/verdict/known/storedPlans';
 import { Random } from '../../stage/random';
 import { plansOf, type Scope } from '../draw/drawPlan';
 import { offeredFlags } from '../format/flags';

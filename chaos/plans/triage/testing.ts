@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { findingKinds } from '../../../models';
 import { overallVerdict, withKnown, type CheckResult } from '../../../reports';
-import { plansOfRun } from '../../../reports/storedPlans';
+import { plansOfRun } from '../../../reports/verdict/known/storedPlans';
 import { op } from '../../../src/history';
 import type { Scope } from '../draw/drawPlan';
 import { kinds } from '../format/kinds';

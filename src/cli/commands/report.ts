@@ -14,7 +14,7 @@ import {
 import { isDrill } from '../../../reports/result/drills';
 import { groupByNight } from '../../../reports/nights/nights';
 import { storedRuns } from '../../../reports/result/storedRuns';
-import { withoutFixed } from '../../../reports/storedPlans';
+import { withoutFixed } from '../../../reports/verdict/known/storedPlans';
 import { notify, chatFlags } from '../notify';
 import { accept, markKnown, knownFlags, type KnownFile } from '../knownOptions';
 import { renderText, rowsFlags } from '../runOutput';

@@ -1,5 +1,9 @@
 /** Marks failures found by the worker fleet as known if known.yaml lists them, like `--known`. */
-import { describeKnownFailure, entriesFor, isCurrent } from '../../../reports/knownFailures';
+import {
+  describeKnownFailure,
+  entriesFor,
+  isCurrent,
+} from '../../../reports/verdict/known/knownFailures';
 import type { KnownFailure } from '../../../reports';
 import type { FailureGroup } from './failures';
 

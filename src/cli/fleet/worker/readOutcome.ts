@@ -7,8 +7,8 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { diagnose, readRun, type RunReport } from '../../../../reports';
-import type { RootCause } from '../../../../reports/diagnosis/diagnose';
-import { namesOf } from '../../../../reports/knownFailures';
+import type { RootCause } from '../../../../reports/verdict/diagnose';
+import { namesOf } from '../../../../reports/verdict/known/knownFailures';
 import type { Job } from '../job';
 import { type FoundFailure, type JobRecord, type Measures, parseLine } from '../record';
 import { exitCodes } from '../../../base/runtime/command/exitCodes';

@@ -19,7 +19,7 @@ import {
 import { join, resolve } from 'node:path';
 import { parseKnownFailures } from '../../../../reports';
 import { makeDirectories } from '../../../base/runtime/makeDirectories';
-import { KNOWN_BYTES_MAX } from '../../../../reports/knownLines';
+import { KNOWN_BYTES_MAX } from '../../../../reports/verdict/known/knownLines';
 import { readText } from '../../../base/runtime/textFile';
 import { atomFeed } from '../feed';
 import { groupFailures, type FailureGroup } from '../failures';

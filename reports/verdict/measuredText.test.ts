@@ -9,7 +9,7 @@ import { writeJunit } from '../writers/junit';
 import { writeMarkdown } from '../writers/markdown';
 import { diagnose } from './diagnose';
 import { describeEffect, describeTrigger } from './measuredText';
-import { renderDiagnosis } from './screen';
+import { renderDiagnosis } from '../diagnosis/screen';
 import { reportWith } from './testing';
 
 const crash = { process: 'm1', exit: 'exit code 2', isPanic: true, function: 'main.apply' };

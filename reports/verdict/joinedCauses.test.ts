@@ -1,7 +1,7 @@
 /** A store that loses its writes at every restart has one finding for that. */
 import { findingOf } from '../../models/check';
 import { findingKinds } from '../../models/findingKinds';
-import { withKnown } from '../knownFailures';
+import { withKnown } from './known/knownFailures';
 import { diagnose } from './diagnose';
 import { legacyFailure, reportWith } from './testing';
 

@@ -1,11 +1,16 @@
-import { crashFinding } from '../chaos/checks/crash';
-import { findingKinds, findingOf, type Finding } from '../models';
-import { diagnose } from './diagnosis/diagnose';
+import { crashFinding } from '../../../chaos/checks/crash';
+import { findingKinds, findingOf, type Finding } from '../../../models';
+import { diagnose } from '../diagnose';
 import { parseKnownFailures, withKnown } from './knownFailures';
 import { updateKnown } from './knownUpdate';
-import { headline, overallVerdict, type PropertyResult, type RunReport } from './result/runReport';
-import { renderRows } from './terminal';
-import { writeJunit } from './writers/junit';
+import {
+  headline,
+  overallVerdict,
+  type PropertyResult,
+  type RunReport,
+} from '../../result/runReport';
+import { renderRows } from '../../terminal';
+import { writeJunit } from '../../writers/junit';
 
 const property = (id: string, verdict: PropertyResult['verdict']): PropertyResult => ({
   id,

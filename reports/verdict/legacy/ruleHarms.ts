@@ -1,5 +1,5 @@
 /** FROZEN. The category of each other check that older versions had. */
-import type { Category as Harm } from '../../models/check';
+import type { Category as Harm } from '../../../models/check';
 
 /** A name that ends in `*` stands for all that begin like it. */
 const rulesByHarm: Readonly<Record<Exclude<Harm, 'other'>, readonly string[]>> = {

@@ -1,14 +1,14 @@
 /** Combines several runs: results with the same id become one result, and no failure is lost. */
-import { groupBy } from '../src/base/helpers/lists';
-import { worstOf } from './result/checkNames';
-import { withSteps } from './result/checkResults';
+import { groupBy } from '../../src/base/helpers/lists';
+import { worstOf } from '../result/checkNames';
+import { withSteps } from '../result/checkResults';
 import {
   faultCountOf,
   type Evidence,
   type FaultKind,
   type PropertyResult,
   type RunReport,
-} from './result/runReport';
+} from '../result/runReport';
 
 type CombinedRun = Pick<
   RunReport,

@@ -1,7 +1,7 @@
 /** The failed checks of a run, each with its finding and its upstream issue. */
 import type { Finding } from '../../models/check';
 import type { CliInvocation } from '../result/invocation';
-import { upgrade } from '../legacy/upgrade';
+import { upgrade } from './legacy/upgrade';
 import { checkIdOf } from '../result/checkNames';
 import type { NamedHistory, PropertyResult, RunReport } from '../result/runReport';
 import { isRefuted } from '../defects/listedDefects';

@@ -1,6 +1,6 @@
 /** FROZEN. The kinds of defect that `classify.ts` assigns to failures of older versions. */
-import type { Category as Harm } from '../../models/check';
-import { findingKinds } from '../../models/findingKinds';
+import type { Category as Harm } from '../../../models/check';
+import { findingKinds } from '../../../models/findingKinds';
 
 export interface Defect {
   readonly harm: Harm;

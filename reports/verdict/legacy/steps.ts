@@ -1,9 +1,9 @@
 /** Finds the roles of the lines of a counterexample that an older version stored only as text. */
-import type { Finding, OffendingStep } from '../../models/check';
-import type { History } from '../../src/history';
-import { OFFENDING_MARK } from '../result/checkResults';
-import { timeSpanText } from '../result/contradictions';
-import type { Counterexample, CounterexampleStep } from '../result/runReport';
+import type { Finding, OffendingStep } from '../../../models/check';
+import type { History } from '../../../src/history';
+import { OFFENDING_MARK } from '../../result/checkResults';
+import { timeSpanText } from '../../result/contradictions';
+import type { Counterexample, CounterexampleStep } from '../../result/runReport';
 
 function offendingIndex(lines: readonly string[], step: OffendingStep | undefined): number {
   const marked = lines.findIndex((line) => line.endsWith(OFFENDING_MARK));

@@ -1,6 +1,6 @@
-import type { StoreAdvice } from '../src/etcd/advice';
+import type { StoreAdvice } from '../../src/etcd/advice';
 import { adviceHeadline } from './adviceVerdict';
-import { knownDefects } from './defects/versionDefects';
+import { knownDefects } from '../defects/versionDefects';
 
 it('adviceHeadline names the rule that warned and lists memory usage separately', () => {
   const memory = { residentBytes: 46 * 2 ** 20 };

@@ -5,17 +5,17 @@
  * one check, whatever makes it fail. Both also cover the failures that follow from theirs, except
  * crashes, which need their own entry. Known failures are still shown, with their reason.
  */
-import type { Finding } from '../models/check';
-import { describeTrial } from './result/changeText';
-import { separateCauses, type RootCause } from './diagnosis/diagnose';
-import { failuresOf, type DiagnosisInput } from './diagnosis/failures';
-import { isRefuted, listedNamesOf } from './defects/listedDefects';
-import { acceptingNames, currentName } from './defects/upstream';
+import type { Finding } from '../../../models/check';
+import { describeTrial } from '../../result/changeText';
+import { separateCauses, type RootCause } from '../diagnose';
+import { failuresOf, type DiagnosisInput } from '../failures';
+import { isRefuted, listedNamesOf } from '../../defects/listedDefects';
+import { acceptingNames, currentName } from '../../defects/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
 import { whyUnmatchable } from './knownNames';
-import { checkNameOf, checkIdOf, targetNameOf } from './result/checkNames';
-import type { PropertyResult, RunReport } from './result/runReport';
+import { checkNameOf, checkIdOf, targetNameOf } from '../../result/checkNames';
+import type { PropertyResult, RunReport } from '../../result/runReport';
 
 export { KnownFailuresError, type KnownFailure } from './knownLines';
 

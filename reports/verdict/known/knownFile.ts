@@ -14,7 +14,7 @@ import {
   type YAMLError,
   type YAMLMap,
 } from 'yaml';
-import { sum } from '../src/base/helpers/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import { KNOWN_BYTES_MAX, KnownFailuresError, type KnownFailure } from './knownLines';
 import { canonicalName } from './knownNames';
 

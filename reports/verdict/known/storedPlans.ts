@@ -1,12 +1,12 @@
 /** Chooses the plans that later runs replay: those of accepted findings, and of earlier runs. */
 import { crc32 } from 'node:zlib';
 
-import type { Finding } from '../models/check';
-import type { StoredPlan } from './result/changes';
-import { slugOf } from './result/checkNames';
-import { separateCauses, type RootCause } from './diagnosis/diagnose';
-import type { DiagnosisInput } from './diagnosis/failures';
-import { issueWithId } from './defects/upstream';
+import type { Finding } from '../../../models/check';
+import type { StoredPlan } from '../../result/changes';
+import { slugOf } from '../../result/checkNames';
+import { separateCauses, type RootCause } from '../diagnose';
+import type { DiagnosisInput } from '../failures';
+import { issueWithId } from '../../defects/upstream';
 import {
   certainNamesOf,
   entriesFor,
@@ -17,7 +17,7 @@ import {
   type KnownFailure,
   type MarkableReport,
 } from './knownFailures';
-import type { StoredRun } from './result/storedRuns';
+import type { StoredRun } from '../../result/storedRuns';
 
 const SLUG_LENGTH_MAX = 120;
 

@@ -8,7 +8,7 @@
 import type { Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
 import { groupBy } from '../../src/base/helpers/lists';
-import { reasonFor, expiryDateFrom, knownLine, storedSignature } from '../knownLines';
+import { reasonFor, expiryDateFrom, knownLine, storedSignature } from './known/knownLines';
 import { placeOf, checkIdOf, targetNameOf } from '../result/checkNames';
 import type { PropertyResult } from '../result/runReport';
 import { failuresOf, type DiagnosisInput, type CheckFailure } from './failures';

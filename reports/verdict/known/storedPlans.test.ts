@@ -1,8 +1,8 @@
-import { findingKinds, findingOf, type FindingDetails } from '../models';
-import { failed } from './result/checkResults';
+import { findingKinds, findingOf, type FindingDetails } from '../../../models';
+import { failed } from '../../result/checkResults';
 import { parseKnownFailures } from './knownFailures';
 import { updateKnown } from './knownUpdate';
-import type { StoredRun } from './result/storedRuns';
+import type { StoredRun } from '../../result/storedRuns';
 import { acceptedPlans, isPlanOf, withoutFixed } from './storedPlans';
 
 function runWith(signature: string, details: Partial<FindingDetails> = {}) {

@@ -1,6 +1,6 @@
 /** The ways in which people name a defect in known.yaml, and the names that no finding can have. */
-import { currentName, idsOf, issueWithId } from './defects/upstream';
-import { upstreamIssues } from './defects/upstreamIssues';
+import { currentName, idsOf, issueWithId } from '../../defects/upstream';
+import { upstreamIssues } from '../../defects/upstreamIssues';
 import type { KnownFailure } from './knownLines';
 
 const ISSUE_URL =

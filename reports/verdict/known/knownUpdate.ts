@@ -7,13 +7,13 @@
  */
 import { isMap, isSeq, type Scalar } from 'yaml';
 
-import { groupBy } from '../src/base/helpers/lists';
-import { counted } from '../src/base/helpers/words';
-import { targetText } from './result/checkNames';
-import { separateCauses, type RootCause } from './diagnosis/diagnose';
-import { isListedFor, isRefuted, listedNamesOf } from './defects/listedDefects';
-import { hasTargets } from './diagnosis/overview';
-import { upstreamIssues } from './defects/upstreamIssues';
+import { groupBy } from '../../../src/base/helpers/lists';
+import { counted } from '../../../src/base/helpers/words';
+import { targetText } from '../../result/checkNames';
+import { separateCauses, type RootCause } from '../diagnose';
+import { isListedFor, isRefuted, listedNamesOf } from '../../defects/listedDefects';
+import { hasTargets } from '../overview';
+import { upstreamIssues } from '../../defects/upstreamIssues';
 import {
   dependsOnOrder,
   entriesFor,

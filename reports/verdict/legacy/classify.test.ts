@@ -1,17 +1,12 @@
 import fc from 'fast-check';
 
-import { parseKnownFailures, withKnown } from '../knownFailures';
-import type { PropertyResult } from '../result/runReport';
-import { sampleContradiction, sampleReport } from '../result/testing';
+import { parseKnownFailures, withKnown } from '../known/knownFailures';
+import type { PropertyResult } from '../../result/runReport';
+import { sampleContradiction, sampleReport } from '../../result/testing';
 import { defects, type Defect } from './defects';
-import { diagnose } from '../diagnosis/diagnose';
-import { reproduceCommand } from '../result/reproduceCommand';
-import {
-  legacyFailure,
-  lossyStoreFailures,
-  reportWith,
-  legacyMismatch,
-} from '../diagnosis/testing';
+import { diagnose } from '../diagnose';
+import { reproduceCommand } from '../../result/reproduceCommand';
+import { legacyFailure, lossyStoreFailures, reportWith, legacyMismatch } from '../testing';
 
 const keysOf = (...properties: readonly PropertyResult[]) =>
   diagnose({ properties }).map(({ key }) => key);

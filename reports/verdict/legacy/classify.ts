@@ -2,9 +2,9 @@
  * FROZEN. Classifies a failure that was stored without a finding, by matching the sentences that
  * those versions wrote. Results of this version never come here; do not add patterns.
  */
-import { capitalized } from '../../src/base/helpers/words';
-import { placeOf, plainTitle, checkNameOf, checkIdOf } from '../result/checkNames';
-import type { Contradiction, PropertyResult } from '../result/runReport';
+import { capitalized } from '../../../src/base/helpers/words';
+import { placeOf, plainTitle, checkNameOf, checkIdOf } from '../../result/checkNames';
+import type { Contradiction, PropertyResult } from '../../result/runReport';
 import { defects, type Defect } from './defects';
 import { harmOfRule } from './ruleHarms';
 

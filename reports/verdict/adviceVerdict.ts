@@ -5,10 +5,10 @@ import {
   ruleNames,
   sharedAdvice,
   type StoreAdvice,
-} from '../src/etcd/advice';
-import { counted } from '../src/base/helpers/words';
-import { targetText } from './result/checkNames';
-import type { PropertyResult, RunReport, TargetReport } from './result/runReport';
+} from '../../src/etcd/advice';
+import { counted } from '../../src/base/helpers/words';
+import { targetText } from '../result/checkNames';
+import type { PropertyResult, RunReport, TargetReport } from '../result/runReport';
 
 export type AdviceVerdict = Pick<RunReport, 'target' | 'properties' | 'notes'>;
 

@@ -1,8 +1,8 @@
 /** Formats the known.yaml entries that reports suggest and `--update-known` adds. */
 import { crc32 } from 'node:zlib';
 
-import type { Finding } from '../models/check';
-import { findingKinds } from '../models/findingKinds';
+import type { Finding } from '../../../models/check';
+import { findingKinds } from '../../../models/findingKinds';
 
 /** A known failure from known.yaml. It names a `finding` or a check; a bare id is tried as both. */
 export interface KnownFailure {

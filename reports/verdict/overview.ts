@@ -2,7 +2,7 @@
 import { groupBy } from '../../src/base/helpers/lists';
 import { splitCheckName, checkNameOf } from '../result/checkNames';
 import { groupDigits, verdictLabels, type PropertyResult, type Verdict } from '../result/runReport';
-import { legacySummary } from '../legacy/upgrade';
+import { legacySummary } from './legacy/upgrade';
 
 const verdicts = ['ok', 'fail', 'unknown', 'skipped'] as const;
 

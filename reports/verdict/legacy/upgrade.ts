@@ -2,10 +2,10 @@
  * FROZEN. Gives the failures of runs that older versions stored the fields that the diagnosis
  * reads: a finding, the failure that explains it, and the upstream issues that it looks like.
  */
-import { rankOf, type Finding } from '../../models/check';
-import { faultBefore } from '../result/faultWindows';
-import { placeOf, checkIdOf } from '../result/checkNames';
-import type { NamedHistory, PropertyResult } from '../result/runReport';
+import { rankOf, type Finding } from '../../../models/check';
+import { faultBefore } from '../../result/faultWindows';
+import { placeOf, checkIdOf } from '../../result/checkNames';
+import type { NamedHistory, PropertyResult } from '../../result/runReport';
 import { classify, crashed, type Classified } from './classify';
 import { defects } from './defects';
 import { issuesLike } from './issuePatterns';

@@ -3,16 +3,21 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { findingKinds, findingOf, type FindingKind } from '../models';
-import type { Trial } from './result/changes';
-import { describeTrial } from './result/changeText';
-import { legacyFailure, reportWith } from './diagnosis/testing';
+import { findingKinds, findingOf, type FindingKind } from '../../../models';
+import type { Trial } from '../../result/changes';
+import { describeTrial } from '../../result/changeText';
+import { legacyFailure, reportWith } from '../testing';
 import { parseKnownFailures, withKnown } from './knownFailures';
 import { updateKnown } from './knownUpdate';
-import { mergeRuns } from './mergeRuns';
-import { writeNights } from './nights/writeNights';
-import { headline, overallVerdict, type PropertyResult, type RunReport } from './result/runReport';
-import { readRun, writeReports } from './writeReports';
+import { mergeRuns } from '../../mergeRuns';
+import { writeNights } from '../../nights/writeNights';
+import {
+  headline,
+  overallVerdict,
+  type PropertyResult,
+  type RunReport,
+} from '../../result/runReport';
+import { readRun, writeReports } from '../../writeReports';
 
 const TODAY = '2026-12-31';
 const ROOT = mkdtempSync(join(tmpdir(), 'crucible-acceptance-'));

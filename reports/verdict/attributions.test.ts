@@ -1,6 +1,6 @@
 /** Tests the names of single defects of etcd, and that older names of them keep working. */
 import { findingKinds, findingOf, type Finding, type FindingKind } from '../../models';
-import { parseKnownFailures, withKnown } from '../knownFailures';
+import { parseKnownFailures, withKnown } from './known/knownFailures';
 import type { RunReport } from '../result/runReport';
 import { causeMarkdown } from '../writers/markdown';
 import { diagnose } from './diagnose';
