@@ -1,7 +1,7 @@
 /** Turns a run and its verdicts into terminal output and report files. */
 
-export { readRun, writeReports } from './writeReports';
-export { renderRows } from './terminal';
+export { readRun, writeReports } from './write/writeReports';
+export { renderRows } from './write/terminal';
 export { createRunDirectory } from './result/runs';
 export {
   formatSeconds,
@@ -44,22 +44,22 @@ export { describeCompletion, describeInvocation } from './result/describe';
 export { parseKnownFailures, withKnown } from './verdict/known/knownFailures';
 export type { KnownFailure, MarkableReport } from './verdict/known/knownFailures';
 export { updateKnown } from './verdict/known/knownUpdate';
-export { adviceMessage, advicePage, adviceText } from './advice';
+export { adviceMessage, advicePage, adviceText } from './write/advice';
 export { adviceVerdict, quotaFullSeconds } from './verdict/adviceVerdict';
 export type { AdviceVerdict } from './verdict/adviceVerdict';
 export { UPSTREAM_CHECKED_ON } from './defects/upstreamIssue';
 export { knownDefects } from './defects/versionDefects';
 export { targetText } from './result/checkNames';
-export { apiMarkdown, apiPage, apiText, type ApiTable } from './apiTable';
+export { apiMarkdown, apiPage, apiText, type ApiTable } from './write/apiTable';
 export { answers, type ApiResult, type ApiSource, type ApiTableRow } from './result/apiRows';
 export { packageDirectory } from '../src/base/runtime/packageDirectory';
-export { mergeRuns } from './mergeRuns';
+export { mergeRuns } from './write/mergeRuns';
 export { writeAmongRuns } from './nights/writeAmongRuns';
 export { writeNights } from './nights/writeNights';
 export { diagnose } from './verdict/diagnose';
 export { commandLineOf, withOptions } from './result/invocation';
 export type { CommandOption, CliInvocation } from './result/invocation';
 export { upgradeAdviceFor } from './verdict/upstreamUpgrades';
-export { causeLines, renderDiagnosis } from './diagnosis/screen';
-export { causeRecord, redactCause, reportTitle } from './diagnosis/findingText';
-export { chatMessageOf } from './writers/chat';
+export { causeLines, renderDiagnosis } from './write/screen';
+export { causeRecord, redactCause, reportTitle } from './write/findingText';
+export { chatMessageOf } from './write/chat';

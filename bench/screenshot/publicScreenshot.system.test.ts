@@ -1,5 +1,5 @@
-import { chromiumPath, launchBrowser, pixelsOf } from '../../reports/page/testing';
-import { failure, passingRun, requestFailure, runWith } from '../../reports/writers/testing';
+import { chromiumPath, launchBrowser, pixelsOf } from '../../reports/write/page/testing';
+import { failure, passingRun, requestFailure, runWith } from '../../reports/write/html/testing';
 import { palettePng } from './palettePng';
 import { publicScreenshot } from './publicScreenshot';
 

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { diagnose, type RunReport } from '../../reports';
-import { launchBrowser, openRunPage, pixelsOf } from '../../reports/page/testing';
-import { writeHtml } from '../../reports/writers/html';
+import { launchBrowser, openRunPage, pixelsOf } from '../../reports/write/page/testing';
+import { writeHtml } from '../../reports/write/html/html';
 import { counted } from '../../src/base/helpers/words';
 import { palettePng } from './palettePng';
 

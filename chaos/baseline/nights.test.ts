@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { findingKinds, findingOf, type Finding } from '../../models';
 import { failed, writeNights } from '../../reports';
 import type { Trial } from '../../reports/result/changes';
-import { writeJson } from '../../reports/writers/json';
+import { writeJson } from '../../reports/write/json';
 import { crashFinding } from '../checks/crash';
 import { noRuns } from '../plans/triage/rates';
 import { emptyReport } from '../run/report';

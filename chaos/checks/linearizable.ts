@@ -22,7 +22,7 @@ import {
   type CheckResult,
   type Counterexample,
 } from '../../reports';
-import { writeCheckPage } from '../../reports/checkPage';
+import { writeCheckPage } from '../../reports/write/html/checkPage';
 import { heapUse } from '../../src/base/runtime/heapUse';
 import { counterexampleOf, findingForViolation } from './ruleCheckResult';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { failed } from '../../reports';
-import { describeScript } from '../../reports/diagnosis/findingText';
+import { describeScript } from '../../reports/write/findingText';
 import { noRuns } from '../plans/triage/rates';
 import { emptyReport } from '../run/report';
 import { Scheduler } from '../schedule/scheduler';

@@ -8,7 +8,7 @@ import { findingKinds, findingOf } from '../../models';
 import { MIB } from '../../src/base/helpers/sizes';
 import { failed, inconclusive, passed } from '../result/checkResults';
 import type { PropertyResult, RunReport } from '../result/runReport';
-import { writeJson } from '../writers/json';
+import { writeJson } from '../write/json';
 import { describeChange } from './builds';
 import { writeNights } from './writeNights';
 

@@ -3,7 +3,7 @@ import { escapeChat } from '../../src/base/helpers/escapes';
 import { firstResult, sum } from '../../src/base/helpers/lists';
 import { counted, listed } from '../../src/base/helpers/words';
 import { targetText } from '../result/checkNames';
-import { causeTitle, expiryLines, redactCause } from '../diagnosis/findingText';
+import { causeTitle, expiryLines, redactCause } from '../write/findingText';
 import { drillLines } from '../result/drills';
 import { describeChange } from './builds';
 import {

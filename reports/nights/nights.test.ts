@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import type { PropertyResult, Verdict } from '../result/runReport';
 import { sampleReport } from '../result/testing';
 import { writeNightsSummary } from '../writers/nightsSummary';
-import { writeReports } from '../writeReports';
+import { writeReports } from '../write/writeReports';
 import { nightlyFindings, streakOf } from './findings';
 import { nightStateOf, nightsOf } from './nights';
 import { nightHeadline } from './headline';

@@ -3,7 +3,7 @@ import { dirname, resolve } from 'node:path';
 
 import type { RunReport } from '../result/runReport';
 import { updateLatestLink } from '../result/runs';
-import { writeReports } from '../writeReports';
+import { writeReports } from '../write/writeReports';
 import { writeNights } from './writeNights';
 
 /** Writes the report files, and updates `latest` and the index page in the parent directory. */

@@ -14,8 +14,8 @@ import {
   type RunReport,
 } from '..';
 import { sampleContradiction, sampleReport } from './testing';
-import { writeHtml } from '../writers/html';
-import { writeMarkdown } from '../writers/markdown';
+import { writeHtml } from '../write/html/html';
+import { writeMarkdown } from '../write/markdown';
 
 function failedReport(): RunReport {
   const report = sampleReport();

@@ -2,7 +2,7 @@
 import { findingKinds, findingOf, type Finding, type FindingKind } from '../../models';
 import { parseKnownFailures, withKnown } from './known/knownFailures';
 import type { RunReport } from '../result/runReport';
-import { causeMarkdown } from '../writers/markdown';
+import { causeMarkdown } from '../write/markdown';
 import { diagnose } from './diagnose';
 import { legacyFailure, reportWith } from './testing';
 

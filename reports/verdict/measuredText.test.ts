@@ -2,14 +2,14 @@
 import { findingKinds, findingOf, type Finding } from '../../models';
 import type { Controls } from '../../models/controls';
 import { failed } from '../result/checkResults';
-import { bugReportOf } from '../writers/bugReport';
-import { chatMessageOf } from '../writers/chat';
-import { writeJson } from '../writers/json';
-import { writeJunit } from '../writers/junit';
-import { writeMarkdown } from '../writers/markdown';
+import { bugReportOf } from '../write/bugReport';
+import { chatMessageOf } from '../write/chat';
+import { writeJson } from '../write/json';
+import { writeJunit } from '../write/junit';
+import { writeMarkdown } from '../write/markdown';
 import { diagnose } from './diagnose';
 import { describeEffect, describeTrigger } from './measuredText';
-import { renderDiagnosis } from '../diagnosis/screen';
+import { renderDiagnosis } from '../write/screen';
 import { reportWith } from './testing';
 
 const crash = { process: 'm1', exit: 'exit code 2', isPanic: true, function: 'main.apply' };

@@ -4,9 +4,9 @@ import { isDrill, timedSteps } from '../result/drills';
 import type { Nights } from '../nights/nights';
 import type { StoredRun } from '../result/storedRuns';
 import { formatSeconds, groupDigits, faultCountOf } from '../result/runReport';
-import { html, type Markup, type Content, tag, section } from './markup';
+import { html, type Markup, type Content, tag, section } from '../write/html/markup';
 import { sum } from '../../src/base/helpers/lists';
-import { table } from './table';
+import { table } from '../write/html/table';
 
 interface Measure {
   readonly title: string;

@@ -5,7 +5,7 @@
  * Only the copy buttons need a script, so the page opens anywhere and can be printed.
  */
 import { counted, truncate } from '../../src/base/helpers/words';
-import { causeTitle, redactCause } from '../diagnosis/findingText';
+import { causeTitle, redactCause } from '../write/findingText';
 import { environmentChanges, nightHeadline } from '../nights/headline';
 import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
 import {
@@ -19,7 +19,7 @@ import {
   type Night,
 } from '../nights/nights';
 import type { StoredRun } from '../result/storedRuns';
-import { pageFiles, pageStyle } from '../page/assets';
+import { pageFiles, pageStyle } from '../write/page/assets';
 import {
   formatSeconds,
   groupDigits,
@@ -28,9 +28,9 @@ import {
   stateOf,
   faultCountOf,
 } from '../result/runReport';
-import { anchorOf } from './anchors';
-import { formatDay, formatWeekday, formatTime } from './dates';
-import { findingMarkup } from './findingDetails';
+import { anchorOf } from '../write/html/anchors';
+import { formatDay, formatWeekday, formatTime } from '../write/dates';
+import { findingMarkup } from '../write/html/findingDetails';
 import {
   collapsible,
   html,
@@ -41,10 +41,10 @@ import {
   section,
   type Markup,
   type Content,
-} from './markup';
-import { checkMatrix, type MatrixEntry } from './matrix';
+} from '../write/html/markup';
+import { checkMatrix, type MatrixEntry } from '../write/html/matrix';
 import { nightCharts } from './nightCharts';
-import { table, numeric } from './table';
+import { table, numeric } from '../write/html/table';
 
 /** The legend label of each state. */
 export const stateLabels: Readonly<Record<NightState, string>> = {

@@ -1,12 +1,12 @@
 /** Renders the latest nightly run as Markdown: headline, one row per target, and findings. */
 import { escapeMarkdown } from '../../src/base/helpers/escapes';
-import { redactCause, causeTitle } from '../diagnosis/findingText';
+import { redactCause, causeTitle } from '../write/findingText';
 import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
 import { nightStateOf, type Nights } from '../nights/nights';
 import { environmentChanges, nightHeadline } from '../nights/headline';
-import { formatDay } from './dates';
-import { fitToSize, type Piece } from './fit';
-import { causeMarkdown, omissionNotice } from './markdown';
+import { formatDay } from '../write/dates';
+import { fitToSize, type Piece } from '../write/fit';
+import { causeMarkdown, omissionNotice } from '../write/markdown';
 import { countsText } from './nightsPage';
 
 const stateIcons = { new: '🟥', broken: '🟧', unknown: '🟨', known: '⬜', ok: '🟩', skipped: '▫️' };

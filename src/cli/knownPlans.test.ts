@@ -6,7 +6,7 @@ import { emptyReport } from '../../chaos';
 import { planText } from '../../chaos/plans/format/planFile';
 import { findingKinds, findingOf } from '../../models';
 import { failed } from '../../reports';
-import { writeJson } from '../../reports/writers/json';
+import { writeJson } from '../../reports/write/json';
 import { storedBy, versionsWith } from '../../properties/stored/testing/versions';
 import { unmatchableNotes } from '../../reports/verdict/known/knownFailures';
 import { openKnownFile } from './knownOptions';

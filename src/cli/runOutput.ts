@@ -9,7 +9,7 @@ import {
   upgradeAdviceFor,
   type RunReport,
 } from '../../reports';
-import { nextCommandLines } from '../../reports/diagnosis/nextCommands';
+import { nextCommandLines } from '../../reports/write/nextCommands';
 import type { CliInvocation } from '../../reports/result/invocation';
 import { notifyFlags } from './notify';
 import { exitCodeOf } from '../base/runtime/command/exitCodes';

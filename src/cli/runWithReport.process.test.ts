@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { writeNights, type RunReport } from '../../reports';
-import * as writer from '../../reports/writeReports';
+import * as writer from '../../reports/write/writeReports';
 import { sampleReport } from '../../reports/result/testing';
 import { notifyRunFinished, metricsOf, reportUrlOf } from './notify';
 import { runWithReport, type ReportedRunPlan } from './runWithReport';

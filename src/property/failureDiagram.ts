@@ -9,8 +9,8 @@ import {
   sequenceDiagram,
   type DiagramArrow,
   type DiagramNote,
-} from '../../reports/sequenceDiagram';
-import { html, htmlDocument } from '../../reports/writers/markup';
+} from '../../reports/write/html/sequenceDiagram';
+import { html, htmlDocument } from '../../reports/write/html/markup';
 import { shortened } from '../base/helpers/words';
 import type { TraceStep } from './runTrace';
 import { fullTraceLines, relevantMessages } from './traceLines';

@@ -9,7 +9,7 @@ import { describeTrial } from '../../result/changeText';
 import { legacyFailure, reportWith } from '../testing';
 import { parseKnownFailures, withKnown } from './knownFailures';
 import { updateKnown } from './knownUpdate';
-import { mergeRuns } from '../../mergeRuns';
+import { mergeRuns } from '../../write/mergeRuns';
 import { writeNights } from '../../nights/writeNights';
 import {
   headline,
@@ -17,7 +17,7 @@ import {
   type PropertyResult,
   type RunReport,
 } from '../../result/runReport';
-import { readRun, writeReports } from '../../writeReports';
+import { readRun, writeReports } from '../../write/writeReports';
 
 const TODAY = '2026-12-31';
 const ROOT = mkdtempSync(join(tmpdir(), 'crucible-acceptance-'));

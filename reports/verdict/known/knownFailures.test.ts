@@ -9,8 +9,8 @@ import {
   type PropertyResult,
   type RunReport,
 } from '../../result/runReport';
-import { renderRows } from '../../terminal';
-import { writeJunit } from '../../writers/junit';
+import { renderRows } from '../../write/terminal';
+import { writeJunit } from '../../write/junit';
 
 const property = (id: string, verdict: PropertyResult['verdict']): PropertyResult => ({
   id,

@@ -7,7 +7,7 @@ import {
   type Judgement,
   type RegisteredModel,
 } from '../../../models';
-import type * as CheckPage from '../../../reports/checkPage';
+import type * as CheckPage from '../../../reports/write/html/checkPage';
 import { writeAtomically } from '../../base/runtime/writeAtomically';
 import { escapeTerminal, escapeTerminalLines } from '../../base/helpers/escapes';
 import { describeInternalError } from '../../base/helpers/internalError';
@@ -214,7 +214,7 @@ class FileCheck {
     const { options, io } = this;
     const { model, verdict, counterexamples } = decisive!;
     // oxlint-disable-next-line typescript/no-require-imports -- only pages need its modules
-    const page = require('../../../reports/checkPage') as typeof CheckPage;
+    const page = require('../../../reports/write/html/checkPage') as typeof CheckPage;
     const picture = model.picture(history, verdict, {
       now: io.now,
       budgetMs: EXPLAIN_MS_DEFAULT,

@@ -24,7 +24,7 @@ import {
 import { ruleNames } from '../../../models/rules/catalogue';
 import { findMalformed } from '../../../models/rules/responseShape';
 import { diagnose, requireEvidence, writeReports } from '../../../reports';
-import { writeCheckPage } from '../../../reports/checkPage';
+import { writeCheckPage } from '../../../reports/write/html/checkPage';
 import { explanationLines, ruleLines } from './explain';
 import { runCheck } from '../commands/check';
 import { op, writeHistory, type History, type TxnInput, type TxnOperation } from '../../history';

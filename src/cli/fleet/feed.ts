@@ -1,5 +1,5 @@
 /** A fleet's Atom feed: an entry for each new failure, and one if its self-test (canary) fails. */
-import { html, type Markup } from '../../../reports/writers/markup';
+import { html, type Markup } from '../../../reports/write/html/markup';
 import type { FailureGroup } from './failures';
 import type { Summary } from './summary';
 

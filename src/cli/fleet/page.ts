@@ -1,5 +1,5 @@
 /** Renders a fleet's self-contained status page, whose size does not grow with the job count. */
-import { pageStyle } from '../../../reports/page/assets';
+import { pageStyle } from '../../../reports/write/page/assets';
 import { groupDigits } from '../../../reports/result/runReport';
 import {
   html,
@@ -10,8 +10,8 @@ import {
   tags,
   pill,
   type Markup,
-} from '../../../reports/writers/markup';
-import { table, numeric } from '../../../reports/writers/table';
+} from '../../../reports/write/html/markup';
+import { table, numeric } from '../../../reports/write/html/table';
 import type { FailureGroup } from './failures';
 import {
   deadWorkers,

@@ -1,7 +1,7 @@
 /** Renders an upgrade rehearsal (steps, environment, result) as an HTML page for reviewers. */
 import { describeEnvironment, type RehearsalPlan } from '../../../chaos';
-import { pill, tag, tags, section } from '../../../reports/writers/markup';
-import { table, numeric } from '../../../reports/writers/table';
+import { pill, tag, tags, section } from '../../../reports/write/html/markup';
+import { table, numeric } from '../../../reports/write/html/table';
 import { bytesText } from '../../etcd/advice';
 import {
   findingsText,
@@ -11,7 +11,7 @@ import {
   type RehearsalOutcome,
 } from './rehearsalText';
 import { verdictLabels } from '../../../reports/result/runReport';
-import { plainPage } from '../../../reports/page/assets';
+import { plainPage } from '../../../reports/write/page/assets';
 
 export interface RehearsalContext {
   readonly name: string | undefined;

@@ -14,8 +14,8 @@ import {
   sequenceDiagram,
   type DiagramArrow,
   type DiagramNote,
-} from '../../../reports/sequenceDiagram';
-import { html, htmlDocument, type Markup } from '../../../reports/writers/markup';
+} from '../../../reports/write/html/sequenceDiagram';
+import { html, htmlDocument, type Markup } from '../../../reports/write/html/markup';
 import type { StoredFailure } from './storedFailure';
 
 const LOG_LINES = 400;

@@ -18,7 +18,7 @@ import { nightlyFindings } from '../../../../reports/nights/findings';
 import { nightVerdict } from '../../../../reports/nights/headline';
 import { nightsOf } from '../../../../reports/nights/nights';
 import { storedRuns } from '../../../../reports/result/storedRuns';
-import { writeJson } from '../../../../reports/writers/json';
+import { writeJson } from '../../../../reports/write/json';
 import { exitCodeOf } from '../../../base/runtime/command/exitCodes';
 import { markKnown, openKnownFile } from '../../knownOptions';
 import { earlierDefects } from '../../knownPlans';

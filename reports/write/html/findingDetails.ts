@@ -1,0 +1,31 @@
+/** Renders the details and next steps of a finding, for the run page and the nightly page. */
+import type { RootCause } from '../../verdict/diagnose';
+import { upstreamDetails } from '../../defects/upstream';
+import { findingDetails } from '../findingText';
+import { pastable } from '../../result/invocation';
+import { html, type Markup, type Content, tag } from './markup';
+
+/** Text with a button that copies it (`page/copy.js`). */
+export function copyable(text: string, description: string): Markup {
+  return html`<div class="copyable">
+    <pre>${text}</pre>
+    <button data-copy aria-label="copy ${description}">copy</button>
+  </div>`;
+}
+
+/** Renders a finding as HTML: its details, then `rows` by label, then the next steps. */
+export function findingMarkup(cause: RootCause, rows?: Readonly<Record<string, Content>>): Markup {
+  const { again, knownYaml, upstream, vulnerability } = cause;
+  const details: Record<string, Content> = Object.fromEntries(findingDetails(cause));
+  const [issue, href] = [tag('a', upstream?.id, { href: upstream?.url }), vulnerability?.policyUrl];
+  const all = Object.entries({
+    ...details,
+    ...(upstream?.url && { upstream: html`${issue}, ${upstreamDetails(upstream)}` }),
+    ...(href && { security: tag('a', details['security'], { href }) }),
+    ...rows,
+    reproduce: again && copyable(pastable(again), 'the command'),
+    'known.yaml': knownYaml[0] && copyable(`${knownYaml.join('\n')}\n`, 'the lines for known.yaml'),
+  });
+  const items = all.map(([label, content]) => content && [tag('dt', label), tag('dd', content)]);
+  return tag('dl.diagnosis', items);
+}
