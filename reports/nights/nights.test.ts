@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import type { PropertyResult, Verdict } from '../result/runReport';
 import { sampleReport } from '../result/testing';
-import { writeNightsSummary } from '../writers/nightsSummary';
+import { writeNightsSummary } from './nightsSummary';
 import { writeReports } from '../write/writeReports';
 import { nightlyFindings, streakOf } from './findings';
 import { nightStateOf, nightsOf } from './nights';

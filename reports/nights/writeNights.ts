@@ -4,8 +4,8 @@ import { join, relative, resolve, sep } from 'node:path';
 
 import type { Verdict } from '../result/runReport';
 import { writeAtomically } from '../../src/base/runtime/writeAtomically';
-import { writeNightsPage } from '../writers/nightsPage';
-import { writeNightsSummary } from '../writers/nightsSummary';
+import { writeNightsPage } from './nightsPage';
+import { writeNightsSummary } from './nightsSummary';
 import { withTrendChecks } from './backupTrend';
 import { messageOf } from './message';
 import { nightsOf } from './nights';

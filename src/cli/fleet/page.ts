@@ -24,7 +24,7 @@ import {
   type WorkerState,
 } from './summary';
 import { counted } from '../../base/helpers/words';
-import { sparkline } from '../../../reports/writers/nightCharts';
+import { sparkline } from '../../../reports/nights/nightCharts';
 
 const FAILURES_MAX = 200;
 const DAYS_MAX = 60;

@@ -1,9 +1,9 @@
 /** Renders the latest nightly run as Markdown: headline, one row per target, and findings. */
 import { escapeMarkdown } from '../../src/base/helpers/escapes';
 import { redactCause, causeTitle } from '../write/findingText';
-import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
-import { nightStateOf, type Nights } from '../nights/nights';
-import { environmentChanges, nightHeadline } from '../nights/headline';
+import { nightlyFindings, streakOf, type NightlyFinding } from './findings';
+import { nightStateOf, type Nights } from './nights';
+import { environmentChanges, nightHeadline } from './headline';
 import { formatDay } from '../write/dates';
 import { fitToSize, type Piece } from '../write/fit';
 import { causeMarkdown, omissionNotice } from '../write/markdown';

@@ -6,8 +6,8 @@
  */
 import { counted, truncate } from '../../src/base/helpers/words';
 import { causeTitle, redactCause } from '../write/findingText';
-import { environmentChanges, nightHeadline } from '../nights/headline';
-import { nightlyFindings, streakOf, type NightlyFinding } from '../nights/findings';
+import { environmentChanges, nightHeadline } from './headline';
+import { nightlyFindings, streakOf, type NightlyFinding } from './findings';
 import {
   countOf,
   nightStateOf,
@@ -17,7 +17,7 @@ import {
   type TargetNights,
   type CheckTrack,
   type Night,
-} from '../nights/nights';
+} from './nights';
 import type { StoredRun } from '../result/storedRuns';
 import { pageFiles, pageStyle } from '../write/page/assets';
 import {

@@ -1,7 +1,7 @@
 /** Draws sparklines by night: of the drills, and of the test volume, which reveals a weak pass. */
 import { bytesText } from '../../src/etcd/advice';
 import { isDrill, timedSteps } from '../result/drills';
-import type { Nights } from '../nights/nights';
+import type { Nights } from './nights';
 import type { StoredRun } from '../result/storedRuns';
 import { formatSeconds, groupDigits, faultCountOf } from '../result/runReport';
 import { html, type Markup, type Content, tag, section } from '../write/html/markup';
