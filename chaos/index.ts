@@ -40,4 +40,4 @@ export { ReadOnlyGate } from './targets/storeInUse/readOnlyGate';
 export { TargetError } from './targets/target';
 
 export { validate } from './validate/validate';
-export { Random } from './stage/random';
+export { Random } from './time/random';

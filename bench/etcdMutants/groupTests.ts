@@ -2,7 +2,7 @@
  * Finds the mutants that fail some trial. Most pass, so many are switched on together, and only a
  * group that fails is split. One mutant can hide another, so the counts are lower bounds.
  */
-import { Turns } from '../../chaos/schedule/limiter';
+import { Turns } from '../../chaos/time/schedule/limiter';
 
 export interface Trial {
   /** The mutants whose places the unchanged build reaches in this trial. */

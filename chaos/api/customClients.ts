@@ -6,12 +6,12 @@
  */
 import { checkExercised } from '../checks/exercised';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
-import { ResponsiveTime } from '../waits/clock';
+import { ResponsiveTime } from '../time/clock';
 import { chaosDefaults } from '../runners/options';
 import { Undecided, type Stage } from '../stage';
 import { disablingCrash } from '../stage/liveness';
 import { memberAddressOf } from '../targets/customStore';
-import { pause, WaitTimeout, withTimeout } from '../waits/wait';
+import { pause, WaitTimeout, withTimeout } from '../time/wait';
 import { defineCheck, findingKinds, findingOf, findLostWrites } from '../../models';
 import {
   countDuringFaults,

@@ -7,7 +7,7 @@ import { transformSync } from 'esbuild';
 import { codeBlocks } from '../../src/testing/codeBlocks';
 import { readPage } from '../../src/testing/manual';
 import { commandLine } from '../targets/processTable';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { Project, ROOT } from './testing/project';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
 

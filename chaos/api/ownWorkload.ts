@@ -2,7 +2,7 @@
 import type { Model } from '../../models';
 import type { WrappedMethods } from '../../src/history/wrapClient';
 import type { Address } from '../targets/addresses';
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 
 export interface ClientsOptions {
   /** Number of concurrent clients. Default 10. */

@@ -12,7 +12,7 @@ import { shortened } from '../../src/base/helpers/words';
 import { PAGE_BYTES } from '../../src/base/disk/changes';
 import type { Address } from '../targets/addresses';
 import { checkOptions } from '../targets/checkOptions';
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 import type { OwnWorkload } from './ownWorkload';
 
 export interface StorageOptions {

@@ -8,7 +8,7 @@ import type { MemberInfo } from '../targets/addresses';
 import { MEMORY_UNMEASURABLE_REASON } from '../checks/memory';
 import type { Fault } from '../faults/fault';
 import { healEverything, healLinks } from '../faults/healing';
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 import type { MemoryOptions, Stage, WriteOptions } from '../stage';
 import {
   capabilities,

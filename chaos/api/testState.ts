@@ -1,7 +1,7 @@
 /** Tracks a test's running steps and check results, for its final checks and failure message. */
 import { crashOf, describeCrash } from '../checks/crash';
 import { MemberCrash, type Stage } from '../stage';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import type { CheckResult } from '../../reports';
 import type { History } from '../../src/history';
 import { TestEvidence, type Witness } from './evidence';

@@ -1,7 +1,7 @@
 /** Checks the clients that a test started and never passed to `toHold`, however the test ended. */
 import { healEverything } from '../faults/healing';
 import { MemberCrash, Undecided, type Clients, type Stage } from '../stage';
-import { WaitTimeout, waitUntil } from '../waits/wait';
+import { WaitTimeout, waitUntil } from '../time/wait';
 import { findingKinds } from '../../models';
 import { overallVerdict, type CheckResult } from '../../reports';
 import { checkRunningClients } from './customChecks';

@@ -16,7 +16,7 @@ import { missingCapabilities, type Fault } from '../faults/fault';
 import type { ChaosOptions } from '../runners/options';
 import type { ClusterTest, Stage } from '../stage';
 import { describeExit } from '../targets/exitReason';
-import { pause, waitFor } from '../waits/wait';
+import { pause, waitFor } from '../time/wait';
 import { Background } from '../stage/background';
 import { ApiServers, apiServerVersion } from './apiServers';
 import { ApiInformer, Controller } from './apiUsers';

@@ -18,7 +18,7 @@ import { freePorts } from '../targets/freePorts';
 import { MemberProcess } from '../targets/memberProcess';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
 import { ROOTED_KEY } from '../targets/storeInUse/footprint';
-import { waitFor, WaitTimeout } from '../waits/wait';
+import { waitFor, WaitTimeout } from '../time/wait';
 import { ApiClient, type ApiAccess } from './apiClient';
 import { programEnvironment } from '../targets/programEnvironment';
 

@@ -7,8 +7,8 @@ import type {
   ApiWrite,
 } from '../../models/rules/apiserver/operations';
 import type { HistoryRecorder } from '../../src/history';
-import type { Random } from '../stage/random';
-import { pause } from '../waits/wait';
+import type { Random } from '../time/random';
+import { pause } from '../time/wait';
 import { ApiError, type ApiClient } from './apiClient';
 
 /** Number of distinct objects; kept small, so that writers conflict. */

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 
 import type { PropertyResult } from '../../reports';
 import type { Side, Pair } from '../run/sides';
-import { Turns } from '../schedule/limiter';
-import type { Machine } from '../waits/machine';
+import { Turns } from '../time/schedule/limiter';
+import type { Machine } from '../time/machine';
 import type { Build } from '../run/build';
 import { runTests, silence, type Settings, type Test } from '../run/test';
 

@@ -8,14 +8,14 @@ import type { Trial } from '../../reports/result/changes';
 import { checkIdOf, placeOf } from '../../reports/result/checkNames';
 import { isRefuted, listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
 import { type Side, type Pair, otherSide, trialOf } from '../run/sides';
-import { Turns, allSettled } from '../schedule/limiter';
-import type { Machine } from '../waits/machine';
+import { Turns, allSettled } from '../time/schedule/limiter';
+import type { Machine } from '../time/machine';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
 import { parsePlan } from '../plans/format/planFile';
 import type { Recurrence } from '../plans/triage/confirmation';
 import { noRuns } from '../plans/triage/rates';
 import { hasFailed, replayOnce, type Replayed, type Runner } from '../plans/triage/replay';
-import { canProveFix, type TimeLeft } from '../run/budget';
+import { canProveFix, type TimeLeft } from '../time/budget';
 import {
   compareBuilds,
   hasRecurred,

@@ -12,9 +12,9 @@ import { resultsOfRecords, type RecordResults } from '../record/results';
 import { buildOf, type Build } from '../run/build';
 import { makeTarget, type TargetChoice } from '../targets/makeTarget';
 import { clustersOf, validateFully, type Validated } from '../validate/validate';
-import { thisMachine } from '../waits/machine';
+import { thisMachine } from '../time/machine';
 import { blameBaseline, type BuildOptions } from './openBuild';
-import { settleAll } from '../waits/wait';
+import { settleAll } from '../time/wait';
 
 export interface ValidationOptions extends BuildOptions {
   readonly target: TargetChoice;

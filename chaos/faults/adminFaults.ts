@@ -3,7 +3,7 @@ import type { EtcdClient, RequestOutcome } from '../../src/etcd/client';
 import type { Ok } from '../../src/etcd/client/outcome';
 import { clientOf, storeClient } from '../targets/storeClient';
 import { isTargetError, TargetError, type RunningCluster } from '../targets/target';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { defineFault, each, faultsIn, type Aim, type Fault } from './fault';
 import { nothingToHeal } from './healing';
 

@@ -1,7 +1,7 @@
 /** Resolves a fault's aim (`leader`, `minority`, ...) to member names when it is injected. */
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 import { membersAndHelpers, TargetError, type RunningCluster } from '../targets/target';
-import { WaitTimeout, waitFor } from '../waits/wait';
+import { WaitTimeout, waitFor } from '../time/wait';
 import { namesIn, type Aim } from './fault';
 
 /** How long to wait for a leader election when targeting the leader. */

@@ -18,9 +18,9 @@ import {
   type FileCallKind,
   type MessageKind,
 } from '../targets/intercepted';
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import { TargetError, type RunningCluster } from '../targets/target';
-import { pause, waitFor } from '../waits/wait';
+import { pause, waitFor } from '../time/wait';
 import { wipeAndRejoin } from './adminFaults';
 import { defineFault, describeAim, forEachMember, type Aim, type Fault } from './fault';
 import {

@@ -10,7 +10,7 @@ import { etcdProcess } from '../targets/etcdProcess';
 import { referenceProcess } from '../targets/referenceProcess';
 import { TargetError, type Capability, type Cluster } from '../targets/target';
 import { describeWithEtcd, quickTimings } from '../testing';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { faults } from './faults';
 import { aimedEffects } from './testing/aimedEffects';
 import { companionEffects } from './testing/companionEffects';

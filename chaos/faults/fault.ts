@@ -2,8 +2,8 @@
  * A fault bundles its required capabilities, how to inject and heal it, how to verify recovery, and
  * its chart style. Its targets are resolved at injection time, when the leader is known.
  */
-import type { Random } from '../stage/random';
-import { waitForService } from '../waits/service';
+import type { Random } from '../time/random';
+import { waitForService } from '../time/service';
 import {
   allNames,
   membersAndHelpers,
@@ -14,7 +14,7 @@ import {
 } from '../targets/target';
 import { describeExit, whyExited } from '../targets/exitReason';
 import { endOfLog } from '../targets/memberProcess';
-import { WaitTimeout, type WaitOptions } from '../waits/wait';
+import { WaitTimeout, type WaitOptions } from '../time/wait';
 
 /**
  * Which members a fault targets: `minority` is just under half, `majority` just over half. Helpers

@@ -2,11 +2,11 @@
 import fc from 'fast-check';
 
 import { HistoryRecorder } from '../../src/history';
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import { etcdProcess } from '../targets/etcdProcess';
 import { TargetError, type Member, type RunningCluster } from '../targets/target';
 import { describeWithEtcd, quickTimings } from '../testing';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { resolveAim } from './aim';
 import { missingCapabilities, untilAllFollowOneLeader, type Aim, type Fault } from './fault';
 import { allFaults, defaultFaults, faults } from './faults';

@@ -12,7 +12,7 @@ import {
 } from '../../src/base/disk/crashState';
 import type { FileCall, FileCallHandler } from '../targets/intercepted';
 import { allNames, TargetError, type Capability, type RunningCluster } from '../targets/target';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { forEachMember, membersInState } from './fault';
 
 /** What can happen at a call, with the capabilities that it needs. */

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import { damageFile, dataFiles } from './fileDamage';
 
 const USED_BYTES = 8_192;

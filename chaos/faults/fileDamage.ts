@@ -3,7 +3,7 @@ import { open, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/
 import { join } from 'node:path';
 
 import { counted } from '../../src/base/helpers/words';
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 
 export const damageKinds = ['flip', 'truncate', 'delete', 'rollback'] as const;
 export type DamageKind = (typeof damageKinds)[number];

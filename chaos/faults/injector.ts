@@ -1,9 +1,9 @@
 /** Injects and heals faults for the nemesis and for tests, records each phase, and counts them. */
-import { MachineBusy } from '../waits/clock';
+import { MachineBusy } from '../time/clock';
 import type { HistoryRecorder } from '../../src/history';
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 import type { RunningCluster } from '../targets/target';
-import { HEAL_LIMIT_MS } from '../waits/service';
+import { HEAL_LIMIT_MS } from '../time/service';
 import type { Fault, HealedOptions } from './fault';
 
 export interface InjectorOptions {

@@ -5,9 +5,9 @@
  * returns, even after an abort or an error, every member runs and every link is healed, or the
  * result names the fault that could not be healed.
  */
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 import { isNotCapable, TestMistake } from '../targets/target';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { resolveAim } from './aim';
 import { untilAllFollowOneLeader, type Fault } from './fault';
 import { healEverything } from './healing';

@@ -3,7 +3,7 @@
  * can still reach every member, so stale responses can be detected.
  */
 import { allNames, type Capability, type LinkShape, type RunningCluster } from '../targets/target';
-import { pollUntil } from '../waits/wait';
+import { pollUntil } from '../time/wait';
 import { defineFault, describeAim, each, faultsIn, type Aim, type Fault } from './fault';
 import { healLinks, nothingToHeal } from './healing';
 

@@ -1,7 +1,7 @@
 /** Resource faults: memory, CPU and clock. */
 import { TargetError, type RunningCluster } from '../targets/target';
 import { clockAheadMs } from '../targets/fakeClock';
-import { WaitTimeout, waitUntil } from '../waits/wait';
+import { WaitTimeout, waitUntil } from '../time/wait';
 import {
   each,
   faultsIn,

@@ -1,7 +1,7 @@
 /** Tests that upgrade plans take only steps that etcd allows and end on the planned version. */
 import fc from 'fast-check';
 
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import type { RunningCluster } from '../targets/target';
 import { RunningVersions } from '../targets/runningVersions';
 import type { Fault } from './fault';

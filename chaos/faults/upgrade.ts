@@ -5,7 +5,7 @@
  * there is time. An abandoned upgrade rolls back halfway, which etcd allows until all members are
  * upgraded. The run's other faults come between the steps, on a mixed-version cluster.
  */
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 import type { RunningCluster } from '../targets/target';
 import type { Fault } from './fault';
 import type { NemesisStep } from './nemesis';

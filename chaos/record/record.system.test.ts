@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { buildOf } from '../run/build';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
 import { describeWithEtcd } from '../testing';
-import { thisMachine } from '../waits/machine';
+import { thisMachine } from '../time/machine';
 import { compareRecords } from './compareRecords';
 import { partsOf } from './parts';
 import { Recorder } from './recorder';

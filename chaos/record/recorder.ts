@@ -9,8 +9,8 @@ import { stopReasonOf, Unsupported, type MakeCluster } from '../stage';
 import type { TargetChoice } from '../targets/makeTarget';
 import { isNotCapable, TargetError } from '../targets/target';
 import type { Validated, ValidateOptions } from '../validate/validate';
-import { MachineBusy } from '../waits/clock';
-import { settleAll } from '../waits/wait';
+import { MachineBusy } from '../time/clock';
+import { settleAll } from '../time/wait';
 import { Recording, type Fact, type Part, type PartContext } from './facts';
 import { withoutNumbers } from './observe';
 

@@ -11,7 +11,7 @@ import { counted } from '../../src/base/helpers/words';
 import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../src/etcd/client';
 import type { RequestOutcome } from '../../src/etcd/client/outcome';
 import { TargetError } from '../targets/target';
-import { waitFor, WaitTimeout } from '../waits/wait';
+import { waitFor, WaitTimeout } from '../time/wait';
 
 /** Keys in the first range page. Later pages are larger: some versions scan all keys per page. */
 const PAGE_KEYS_FIRST = 500;

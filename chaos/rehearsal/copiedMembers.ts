@@ -16,7 +16,7 @@ import { MemberProcess } from '../targets/memberProcess';
 import { flagsOf } from '../targets/memberSetup';
 import { RunningProcessCluster, type PlacedProcess } from '../targets/runningProcessCluster';
 import { writeCertificates, type ClusterTlsFiles } from '../targets/tlsFiles';
-import { WaitTimeout, waitUntil } from '../waits/wait';
+import { WaitTimeout, waitUntil } from '../time/wait';
 import type { DataCopy } from './dataCopy';
 import type { RecordedMember } from './records';
 import { claimAddresses } from './sealedNetwork';

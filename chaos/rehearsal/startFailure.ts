@@ -6,7 +6,7 @@ import { unmaskedTail } from '../targets/logFiles';
 import { untilAllFollowOneLeader } from '../faults/fault';
 import { TargetError, type RunningCluster, type UnexpectedExit } from '../targets/target';
 import { exitReason } from '../targets/exitReason';
-import { waitFor, WaitTimeout } from '../waits/wait';
+import { waitFor, WaitTimeout } from '../time/wait';
 
 const LINES_FIRST = 2;
 const LINES_LAST = 6;

@@ -6,7 +6,7 @@ import { failed } from '../../reports';
 import { describeScript } from '../../reports/write/findingText';
 import { noRuns } from '../plans/triage/rates';
 import { emptyReport } from '../run/report';
-import { Scheduler } from '../schedule/scheduler';
+import { Scheduler } from '../time/schedule/scheduler';
 import { EarlyScripts, withScriptRuns } from './runScripts';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-early-'));

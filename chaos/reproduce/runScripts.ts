@@ -5,11 +5,11 @@ import { join } from 'node:path';
 
 import { diagnose, type CheckResult, type PropertyResult, type RunReport } from '../../reports';
 import type { Script, ScriptRun } from '../../reports/result/runReport';
-import { Scheduler, type SchedulerOptions } from '../schedule/scheduler';
+import { Scheduler, type SchedulerOptions } from '../time/schedule/scheduler';
 import { PortReservation } from '../targets/freePorts';
 import { fileTail, MemberProcess } from '../targets/memberProcess';
 import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { launchOf, type Builds, type Launch } from './control';
 import { scriptInputs } from './variables';
 

@@ -10,7 +10,7 @@ import type { Scenario } from '../runners/scenario';
 import type { runSituation } from '../runners/situationRun';
 import { describeChaosProgress, runChaos, runUnderFaults } from '../runners/underFaults';
 import { Workers } from '../runners/workers';
-import type { Slot } from '../schedule/job';
+import type { Slot } from '../time/schedule/job';
 import { checkRequests, type RequestsOptions } from '../searches/requests/requests';
 import { hasTag, type MakeCluster } from '../stage';
 import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';

@@ -1,5 +1,5 @@
 /** Tests the comparison on builds that fail at known rates. docs/benchmarks.md has more pairs. */
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import { compareBuilds, outcomeOf, type Precedent } from './compare';
 
 /** Returns the share of each outcome, with at most `runsMax` runs on the own build. */

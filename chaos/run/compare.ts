@@ -14,7 +14,7 @@ import {
   noRuns,
   withRun,
 } from '../plans/triage/rates';
-import { settleAll } from '../waits/wait';
+import { settleAll } from '../time/wait';
 
 export type Role = 'own' | 'other';
 export type Tallies = Readonly<Record<Role, Tally>>;

@@ -8,8 +8,8 @@ import { listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefect
 import { today } from '../../reports/verdict/known/knownLines';
 import { hasVerdict } from '../../reports/result/runReport';
 import { openComparison, type Accept, type Baseline } from '../baseline/comparison';
-import { announcer } from '../schedule/announcer';
-import { startClock } from './budget';
+import { announcer } from '../time/schedule/announcer';
+import { startClock } from '../time/budget';
 import { collect } from './collect';
 import { situationsTest } from './kinds/situations';
 import type { Suite } from './select';

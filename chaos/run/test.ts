@@ -7,11 +7,11 @@ import {
   type TargetReport,
 } from '../../reports';
 import type { EarlierDefects } from '../plans/triage/earlier';
-import type { Machine } from '../waits/machine';
+import type { Machine } from '../time/machine';
 import type { ChaosResult } from '../runners/options';
 import type { ProfileName } from '../workloads/profile';
-import type { Job, Slot } from '../schedule/job';
-import { Scheduler } from '../schedule/scheduler';
+import type { Job, Slot } from '../time/schedule/job';
+import { Scheduler } from '../time/schedule/scheduler';
 import type { Validated } from '../validate/validate';
 import type { Build } from './build';
 

@@ -2,7 +2,7 @@
 import type { FaultKind, NamedHistory, CheckResult, Series, TargetReport } from '../../reports';
 import type { Fault } from '../faults/fault';
 import type { Cluster } from '../targets/target';
-import { HEAL_LIMIT_MS } from '../waits/service';
+import { HEAL_LIMIT_MS } from '../time/service';
 import type { Workload } from '../workloads';
 
 export interface ChaosProgress {

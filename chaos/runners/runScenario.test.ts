@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { HistoryRecorder } from '../../src/history';
 import { defineFault } from '../faults/fault';
 import { runNemesis } from '../faults/nemesis';
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import { stubCluster } from '../stage/testing';
 import { TargetError, type Cluster, type RunningCluster } from '../targets/target';
 import { scenarios } from '../suite';

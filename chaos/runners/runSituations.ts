@@ -10,10 +10,10 @@ import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../r
 import { groupBy } from '../../src/base/helpers/lists';
 import { counted, listed } from '../../src/base/helpers/words';
 import type { EarlierDefects } from '../plans/triage/earlier';
-import { beside } from '../waits/quiet';
-import { Random } from '../stage/random';
-import type { Budget, Job, Slot } from '../schedule/job';
-import type { Scheduler } from '../schedule/scheduler';
+import { beside } from '../time/quiet';
+import { Random } from '../time/random';
+import type { Budget, Job, Slot } from '../time/schedule/job';
+import type { Scheduler } from '../time/schedule/scheduler';
 import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
 import { unsupportedReason, type Cluster } from '../targets/target';
 import { checkOf, needsMinutes, type Situation } from './situation';
@@ -27,7 +27,7 @@ import {
 } from './situationResults';
 import { HANG_SIGNATURE, runSituation, type SituationRun } from './situationRun';
 import { Timeouts } from './timeouts';
-import { FOLLOW_UP_RUNS } from '../run/budget';
+import { FOLLOW_UP_RUNS } from '../time/budget';
 
 export interface SituationsOptions extends Omit<
   RunTestOptions<EarlierDefects>,

@@ -30,7 +30,7 @@ import {
 import { withSnapshotProof } from '../stage/gauges/snapshotLog';
 import type { Cluster } from '../targets/target';
 import type { TargetOptions } from '../targets/makeTarget';
-import { unlessAborted } from '../waits/wait';
+import { unlessAborted } from '../time/wait';
 import { limitsOf, offeredFlags, respelled } from '../plans/format/flags';
 import {
   isFault,

@@ -9,7 +9,7 @@ import { isInternalError } from '../../src/base/helpers/internalError';
 import type { Operation } from '../../src/history';
 import { crashFinding, crashOf } from '../checks/crash';
 import type { EarlierDefects } from '../plans/triage/earlier';
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import { denial } from '../reproduce/correct';
 import { offenceOfCrash, scriptOf } from '../reproduce/script';
 import {
@@ -32,7 +32,7 @@ import { hangInScript } from '../stage/hangs';
 import type { UnexpectedExit } from '../targets/target';
 import { crashExcerpt, hasLostPort, panicOf } from '../targets/exitReason';
 import { unmaskedTail } from '../targets/logFiles';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { checkOf, signatureOf, type Situation } from './situation';
 
 export interface SituationFailure extends ProvenFinding {

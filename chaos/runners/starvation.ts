@@ -4,8 +4,8 @@
  */
 import { groupDigits } from '../../reports';
 import { RESPONSE_SHARE_MIN } from '../../reports/result/evidence';
-import { ResponsiveTime } from '../waits/clock';
-import { isHeldBack } from '../waits/quiet';
+import { ResponsiveTime } from '../time/clock';
+import { isHeldBack } from '../time/quiet';
 
 export interface RequestCounts {
   readonly answered: number;

@@ -1,7 +1,7 @@
 /** Runs the supervisor beside a workload, in the time between its faults. */
 import { defineCheck, findingKinds, findingOf } from '../../models';
 import { failed, withSteps, type CheckResult } from '../../reports';
-import { MachineBusy } from '../waits/clock';
+import { MachineBusy } from '../time/clock';
 import { chaosDefaults } from './options';
 import type { Stage } from '../stage';
 import type { Liveness } from '../stage/liveness';

@@ -7,7 +7,7 @@ import { findingKinds } from '../../models';
 import type { CheckResult } from '../../reports';
 import { pass, violation, type TestVerdict } from '../stage';
 import { stubCluster } from '../stage/testing';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { runSituations } from '../run/testing/parts';
 import type { Situation } from './situation';
 

@@ -12,7 +12,7 @@ import { etcdProcess } from '../targets/etcdProcess';
 import { commandLine } from '../targets/processTable';
 import { referenceProcess } from '../targets/referenceProcess';
 import { describeWithEtcd, quickTimings } from '../testing';
-import { waitUntil } from '../waits/wait';
+import { waitUntil } from '../time/wait';
 import { registerWorkload, txnWorkload } from '../workloads';
 import { runChaos } from './underFaults';
 

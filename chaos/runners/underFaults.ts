@@ -19,7 +19,7 @@ import {
   type Stage,
 } from '../stage';
 import { TargetError, type Cluster } from '../targets/target';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { Quota } from '../workloads/clients/quota';
 import { Supervision } from './supervision';
 

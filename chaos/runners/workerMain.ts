@@ -8,7 +8,7 @@ import { inlineLess } from '../../src/base/runtime/inlining';
 import { Ground, type GroundOptions } from '../plans/run/ground';
 import type { Counterexample } from '../plans/triage/defects';
 import { mayGoPast, observe } from '../plans/triage/replay';
-import { holdOthersWith } from '../waits/quiet';
+import { holdOthersWith } from '../time/quiet';
 import { scriptInputs } from '../reproduce/variables';
 import { OutOfTime } from '../stage';
 import { makeTarget } from '../targets/makeTarget';

@@ -7,7 +7,7 @@ import { diagnose, requireEvidence } from '../../reports';
 import { parsePlan } from '../plans/format/planFile';
 import { LedgerGround } from '../plans/ledger/ledgerGround';
 import type { EarlierDefects } from '../plans/triage/earlier';
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import { runTest, type MakeCluster, type RunTestOptions } from '../stage';
 import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
 import { makeTarget } from '../targets/makeTarget';

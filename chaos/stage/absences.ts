@@ -1,5 +1,5 @@
 /** Tracks members under a fault: whether they need a snapshot, and how they caught up. */
-import { Undecided } from '../waits/errors';
+import { Undecided } from '../time/errors';
 import { Unsupported } from './errors';
 import { compactedIndex } from './gauges/logWindow';
 import { snapshotsInstalled } from './gauges/snapshotLog';

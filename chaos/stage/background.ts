@@ -1,6 +1,6 @@
 /** Clients that repeat their work while a script goes on. */
 import type { Stage } from '.';
-import { pause, settleAll } from '../waits/wait';
+import { pause, settleAll } from '../time/wait';
 
 export class Background implements AsyncDisposable {
   private readonly stopping = new AbortController();

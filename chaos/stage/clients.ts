@@ -20,7 +20,7 @@ import type { Fault } from '../faults/fault';
 import { chaosDefaults, type ChaosOptions } from '../runners/options';
 import { clientOf } from '../targets/storeClient';
 import { createScope, wholeStoreScope, type StoreScope } from '../targets/storeScope';
-import { Undecided } from '../waits/errors';
+import { Undecided } from '../time/errors';
 import type { Workload } from '../workloads';
 import { runClients } from '../workloads/clients/clients';
 import type { Quota } from '../workloads/clients/quota';

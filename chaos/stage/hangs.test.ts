@@ -1,7 +1,7 @@
 /** A silent member hangs only if no fault, lost quorum or busy machine explains its silence. */
 import type { EtcdClient } from '../../src/etcd/client';
-import * as machine from '../waits/machine';
-import { pause } from '../waits/wait';
+import * as machine from '../time/machine';
+import { pause } from '../time/wait';
 import { hangInScript } from './hangs';
 import { Stage } from './stage';
 import { stubCluster } from './testing';

@@ -4,9 +4,9 @@
  */
 import { findingKinds } from '../../models';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/etcd/client';
-import { waitForService } from '../waits/service';
+import { waitForService } from '../time/service';
 import type { RunningCluster } from '../targets/target';
-import { untilAborted } from '../waits/wait';
+import { untilAborted } from '../time/wait';
 import { hasResponse, type Session } from './session';
 import { violation, type FailVerdict } from './verdict';
 

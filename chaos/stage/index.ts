@@ -1,6 +1,6 @@
 /** Exports `Stage` (a running cluster with clients and faults) and the runner for its tests. */
 export { Clients } from './clients';
-export { OutOfTime, Undecided } from '../waits/errors';
+export { OutOfTime, Undecided } from '../time/errors';
 export { MemberCrash, unlessUnsupported, Unsupported } from './errors';
 export type { MemoryOptions } from './memory';
 export { watchMark, type StepMark } from './trace';

@@ -1,7 +1,7 @@
 /** Tests on virtual time when a silent store is reported, and when the run gives up on it. */
-import { MachineBusy } from '../waits/clock';
-import * as machine from '../waits/machine';
-import { pause } from '../waits/wait';
+import { MachineBusy } from '../time/clock';
+import * as machine from '../time/machine';
+import { pause } from '../time/wait';
 import { Liveness } from './liveness';
 
 const LIMIT_MS = 30_000;

@@ -2,7 +2,7 @@
  * Monitors a store while clients run. An unresponsive store is reported within seconds, and gets
  * no requests for the rest of the run.
  */
-import { MachineBusy, ResponsiveTime } from '../waits/clock';
+import { MachineBusy, ResponsiveTime } from '../time/clock';
 import type { RunningCluster, UnexpectedExit } from '../targets/target';
 
 const POLL_MS = 250;

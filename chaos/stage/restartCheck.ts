@@ -6,7 +6,7 @@
 import type { FindingKind } from '../../models';
 import { INCIDENTAL } from '../../reports/defects/upstreamIssue';
 import { isUnsupported, type EtcdClient } from '../../src/etcd/client';
-import { Undecided } from '../waits/errors';
+import { Undecided } from '../time/errors';
 import { unlessUnsupported, Unsupported } from './errors';
 import { hasResponse, type ComparedKeys, type Session } from './session';
 import { violation, type FailVerdict, type TestVerdict } from './verdict';

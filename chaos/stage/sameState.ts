@@ -4,7 +4,7 @@ import { failed, passed, type CheckResult } from '../../reports';
 import { compareMembers } from '../checks/readBack/memberComparison';
 import { differingKeys } from '../checks/readBack/memberDifference';
 import { wholeStoreScope } from '../targets/storeScope';
-import { Undecided } from '../waits/errors';
+import { Undecided } from '../time/errors';
 import type { Session } from './session';
 
 const check = defineCheck({

@@ -14,8 +14,8 @@ import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from '../checks/crash';
 import { untilAllFollowOneLeader } from '../faults/fault';
 import { chaosDefaults } from '../runners/options';
-import { Undecided } from '../waits/errors';
-import { Random } from './random';
+import { Undecided } from '../time/errors';
+import { Random } from '../time/random';
 import { clientOf } from '../targets/storeClient';
 import {
   unsupportedReason,
@@ -23,7 +23,7 @@ import {
   type Cluster,
   type RunningCluster,
 } from '../targets/target';
-import { pause, pollUntil, withGracePeriod, waitFor } from '../waits/wait';
+import { pause, pollUntil, withGracePeriod, waitFor } from '../time/wait';
 import { loggedCluster, scriptedFaults, precedingFault, type ScriptedFault } from './actions';
 import { MemberCrash, Unsupported } from './errors';
 import { disablingCrash } from './liveness';

@@ -22,7 +22,7 @@ import type { ChaosResult } from '../runners/options';
 import { scriptOf } from '../reproduce/script';
 import type { Cluster, RunningCluster, UnexpectedExit } from '../targets/target';
 import { describeExit } from '../targets/exitReason';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { workloadNames, workloads, type Workload } from '../workloads';
 import { Absences } from './absences';
 import { loggedStream } from './actions';

@@ -11,7 +11,7 @@ import { op } from '../../src/history';
 import { crashFinding, crashOf } from '../checks/crash';
 import { defineFault } from '../faults/fault';
 import { startStopped } from '../faults/healing';
-import { alone } from '../waits/quiet';
+import { alone } from '../time/quiet';
 import type { UnexpectedExit } from '../targets/target';
 import { crashExcerpt, hasLostPort } from '../targets/exitReason';
 import { describeHang, findHangs, type Hang, type HangOptions, type Probe } from './hangs';

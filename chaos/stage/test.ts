@@ -1,7 +1,7 @@
 /** The shape of every cluster test: a name, a guarantee, required capabilities and a script. */
 import type { DiskModel } from '../../src/base/disk/crashState';
 import type { ProfileName } from '../workloads/profile';
-import type { Turn } from '../schedule/job';
+import type { Turn } from '../time/schedule/job';
 import type { Capability, Cluster } from '../targets/target';
 import type { TargetChoice, TargetOptions } from '../targets/makeTarget';
 import type { Stage } from './stage';

@@ -3,7 +3,7 @@ import type { MemorySample } from '../../models/memory';
 import { addTo } from '../../src/base/helpers/lists';
 import { MIB } from '../../src/base/helpers/sizes';
 import type { RequestOutcome } from '../../src/etcd/client';
-import { Undecided } from '../waits/errors';
+import { Undecided } from '../time/errors';
 import { memberMiB } from './gauges/memorySampler';
 import type { Session } from './session';
 

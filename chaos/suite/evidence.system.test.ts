@@ -15,8 +15,8 @@ jest.mock('./resources/gauges', () => {
   return { gaugesOf: () => Promise.resolve(fixedGauges) };
 });
 jest.mock('../targets/storeClient');
-jest.mock('../waits/machine', () => ({
-  ...jest.requireActual<object>('../waits/machine'),
+jest.mock('../time/machine', () => ({
+  ...jest.requireActual<object>('../time/machine'),
   touchDisk: () => Promise.resolve(),
 }));
 jest.mock('../plans/run/restoreTool');

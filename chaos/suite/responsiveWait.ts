@@ -1,8 +1,8 @@
 /** Time limits that a busy machine cannot exceed, because only responsive time counts. */
-import { Control } from '../waits/clock';
+import { Control } from '../time/clock';
 import { Undecided, type Stage } from '../stage';
-import { untilIdle, type IdleOptions } from '../stage/untilIdle';
-import { pollUntil } from '../waits/wait';
+import { untilIdle, type IdleOptions } from '../time/untilIdle';
+import { pollUntil } from '../time/wait';
 
 const POLL_MS = 50;
 

@@ -6,7 +6,7 @@
  * behind. Those have no owner, and could be the test's. So the member that accepted them is paused
  * for a moment, which keeps the next such connection open until its owner has been looked up.
  */
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import type { LinkProxies } from './linkProxies';
 import type { MemberProcess } from './memberProcess';
 import { isAddressOf, type Listener, type MemberSockets } from './memberSockets';

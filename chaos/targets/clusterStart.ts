@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { counted, listed, plural } from '../../src/base/helpers/words';
 import type { Address } from './addresses';
-import { waitForService } from '../waits/service';
+import { waitForService } from '../time/service';
 import {
   allNames,
   isTargetError,
@@ -16,7 +16,7 @@ import {
   type LogTail,
   type RunningCluster,
 } from './target';
-import { WaitTimeout } from '../waits/wait';
+import { WaitTimeout } from '../time/wait';
 import type { Abilities } from './abilities';
 import type { StartedClusterOptions } from './clusterOptions';
 import type { HelperOptions } from './customStore';

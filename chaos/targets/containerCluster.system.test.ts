@@ -15,7 +15,7 @@ import { decodeRunner, encodeRunner, livenessOf, thisRunner } from './containers
 import { CLUSTER_LABEL, labelsOf, sweepDeadRunners } from './containers/sweep';
 import type { RunningCluster } from './target';
 import { describeWithDocker, quickTimings } from '../testing';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { ContainerCluster, etcdContainers } from './containerCluster';
 
 /** Counts the containers and networks with a label: one cluster's, or by default all of ours. */

@@ -24,7 +24,7 @@ import type { PodLinks } from './containers/podLinks';
 import { connectContainerRuntime, type ContainerRuntime } from './containers/runtime';
 import { labelsOf, MEMBER_LABEL, removeCluster, sweepDeadRunners } from './containers/sweep';
 import type { RunningCluster } from './target';
-import { settleAll } from '../waits/wait';
+import { settleAll } from '../time/wait';
 import { containerAbilities } from './abilities';
 import type { StartedClusterOptions } from './clusterOptions';
 import { startReaper } from './reaper';

@@ -1,7 +1,7 @@
 /** Support for stores with a custom command line or a non-etcd API, in processes and containers. */
 import type { Member, MemberStatus } from './target';
 import type { Address, MemberInfo } from './addresses';
-import { withTimeout } from '../waits/wait';
+import { withTimeout } from '../time/wait';
 import type { MemberCommand, MemberFiles } from './memberSetup';
 import type { PortLayout } from './setupSchema';
 

@@ -26,7 +26,7 @@ import {
   type StoreAccess,
   type StorePart,
 } from './target';
-import { WaitTimeout, waitFor } from '../waits/wait';
+import { WaitTimeout, waitFor } from '../time/wait';
 import { abilitiesOf, lacking, testClusterAbilities, type Abilities } from './abilities';
 import { ControlledUnit, restoreMembers, runCommand, type Control } from './clusterFile/control';
 import { podAbilities } from './clusterFile/pods/podAbilities';

@@ -2,7 +2,7 @@
 import { dirname, join } from 'node:path';
 
 import { TargetError, type Cluster, type Member, type RunningCluster } from './target';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { afterStart, withOverrides, START_ATTEMPTS_MAX } from './clusterStart';
 import { freePorts } from './freePorts';
 import { MemberProbe } from './memberProbe';

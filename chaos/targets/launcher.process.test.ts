@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { tryLaunch, type Launched } from './launcher';
 import { isProcessAlive } from './processFamily';
 

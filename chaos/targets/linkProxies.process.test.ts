@@ -3,7 +3,7 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { freePorts } from './freePorts';
 import { LinkProxies } from './linkProxies';
 import { MemberSockets } from './memberSockets';

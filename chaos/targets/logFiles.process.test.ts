@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MIB } from '../../src/base/helpers/sizes';
-import { waitUntil } from '../waits/wait';
+import { waitUntil } from '../time/wait';
 import { wholeLog } from './logFiles';
 import { MemberProcess } from './memberProcess';
 

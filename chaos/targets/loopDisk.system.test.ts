@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { LoopDisk, loopDiskSkipReason } from './loopDisk';
 import { MemberProcess } from './memberProcess';
 

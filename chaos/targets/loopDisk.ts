@@ -14,7 +14,7 @@ import { join } from 'node:path';
 
 import { programOutput } from '../../src/base/runtime/runProgram';
 import { MachineLimit, type MemberDisk } from './target';
-import { waitUntil } from '../waits/wait';
+import { waitUntil } from '../time/wait';
 import { tryLaunch } from './launcher';
 import type { MemberProcess } from './memberProcess';
 import { forgetMount, rememberMount } from './processRegistry';

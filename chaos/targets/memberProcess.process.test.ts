@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { isStopped, MemberProcess } from './memberProcess';
 import { isProcessAlive } from './processFamily';
 import * as processTable from './processTable';

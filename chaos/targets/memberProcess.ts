@@ -15,7 +15,7 @@ import type { Duplex } from 'node:stream';
 import { withoutSecrets } from '../../src/base/runtime/secrets';
 import type { Action, Program } from '../reproduce/transcript';
 import { MachineLimit, TargetError } from './target';
-import { waitUntil } from '../waits/wait';
+import { waitUntil } from '../time/wait';
 import { lastLines } from './exitReason';
 import { gateEnvironment, type FileGate } from './fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';

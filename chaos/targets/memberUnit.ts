@@ -1,6 +1,6 @@
 /** What members have in common, whether they run as processes, in containers or elsewhere. */
 import { TargetError, type MemberState, type UnexpectedExit } from './target';
-import { waitUntil } from '../waits/wait';
+import { waitUntil } from '../time/wait';
 import { SurvivedPanics } from './survivedPanics';
 
 export const unitActions = ['start', 'stop', 'kill', 'pause', 'resume'] as const;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import type { RunningCluster } from './target';
 import { describeWithEtcd, quickTimings } from '../testing';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { endpoints } from './endpoints';
 import { etcdProcess, findOnPath } from './etcdProcess';
 import { freePorts, PortReservation } from './freePorts';

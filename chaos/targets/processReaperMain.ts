@@ -3,7 +3,7 @@
  * directories listed in its registry file (processRegistry.ts). See ../reaper.ts.
  */
 import { reap } from './reaper';
-import { waitUntil } from '../waits/wait';
+import { waitUntil } from '../time/wait';
 import { sweepRunner } from './processRegistry';
 
 const LIMIT_MS = 30_000;

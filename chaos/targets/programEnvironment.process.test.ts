@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { describeWithEtcd, quickTimings } from '../testing';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { etcdProcess } from './etcdProcess';
 import { MemberProcess } from './memberProcess';
 import { programEnvironment, withNamedVariables } from './programEnvironment';

@@ -1,5 +1,5 @@
 /** Base class of all running clusters. Disposal is idempotent. */
-import { ResponsiveTime } from '../waits/clock';
+import { ResponsiveTime } from '../time/clock';
 import { Latency } from '../../src/etcd/client';
 import { HEALTH_KEY } from '../../src/etcd/kubernetes';
 import type { MemberInfo, NamedPorts } from './addresses';
@@ -19,7 +19,7 @@ import {
   type StoreAccess,
   type UnexpectedExit,
 } from './target';
-import { pause, settleAll, waitFor, WaitTimeout, type WaitOptions } from '../waits/wait';
+import { pause, settleAll, waitFor, WaitTimeout, type WaitOptions } from '../time/wait';
 import type { RunningCompanions } from './clusterFile/companions';
 import { whyExited } from './exitReason';
 import { maskLog } from './logFiles';

@@ -14,7 +14,7 @@ import {
   type MemberLimits,
   type MemberDisk,
 } from './target';
-import { waitFor } from '../waits/wait';
+import { waitFor } from '../time/wait';
 import { clockOffset } from './fakeClock';
 import type { FileGate } from './fileCalls/fileGate';
 import type { LinkProxies } from './linkProxies';

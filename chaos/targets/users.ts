@@ -8,7 +8,7 @@ import type { RequestOutcome } from '../../src/etcd/client';
 import { Login } from '../../src/etcd/client/login';
 import { clientOf } from './storeClient';
 import type { Cluster, RunningCluster, StoreAccess } from './target';
-import { waitUntil } from '../waits/wait';
+import { waitUntil } from '../time/wait';
 import { afterStart } from './clusterStart';
 
 export type UserAccess = Required<Pick<StoreAccess, 'login' | 'rootLogin'>>;

@@ -1,5 +1,5 @@
 /** A machine on Jest's fake timers, which a test can freeze and whose disk it can slow down. */
-import * as machine from '../waits/machine';
+import * as machine from '../time/machine';
 
 const STEP_MS = 100;
 

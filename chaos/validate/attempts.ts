@@ -8,7 +8,7 @@ import {
   type WireTap,
 } from '../../src/etcd/client/wireTap';
 import { HistoryRecorder, type EtcdRequest } from '../../src/history';
-import { MachineBusy, ResponsiveTime } from '../waits/clock';
+import { MachineBusy, ResponsiveTime } from '../time/clock';
 import { hasResponse, type Stage } from '../stage';
 import { RequestLog } from '../stage/requestLog';
 import { traceOf } from '../stage/trace';

@@ -5,7 +5,7 @@
 import { prefixEnd } from '../../src/etcd/client';
 import { op, type EtcdRequest, type RequestOf } from '../../src/history';
 import { get, update } from '../../src/etcd/kubernetes/requests';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { ifSupported } from './assertions';
 import { allWith, compacting, type Probe, type Probes } from './probe';
 import type { ProbeContext } from './probeContext';

@@ -1,7 +1,7 @@
 /** Probes of the KV API: puts, ranges with every option, deletes and compactions. */
 import { FROM_KEY, toBuffer } from '../../src/etcd/client';
 import { op, type EtcdRequest, type RangeInput } from '../../src/history';
-import { pollUntil } from '../waits/wait';
+import { pollUntil } from '../time/wait';
 import { assertAlike, assertEqual, assertThat, ifSupported, Untestable } from './assertions';
 import { modelProbe, readAll } from './modelProbe';
 import { allWith, compacting, type Probe, type Probes } from './probe';

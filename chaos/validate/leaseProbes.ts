@@ -1,8 +1,8 @@
 /** Probes of the lease API: ids, TTLs, renewals, and the attached keys. */
 import { LeaseService } from '../../src/api';
 import { op, type OutputOf } from '../../src/history';
-import { MachineBusy } from '../waits/clock';
-import { pause, pollUntil } from '../waits/wait';
+import { MachineBusy } from '../time/clock';
+import { pause, pollUntil } from '../time/wait';
 import { assertEqual, assertThat, ifSupported, Untestable } from './assertions';
 import { allWith, type Probes } from './probe';
 import { LONG_SECONDS, type Grant, type ProbeContext } from './probeContext';

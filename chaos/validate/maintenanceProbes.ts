@@ -5,7 +5,7 @@ import { AlarmRequest_AlarmAction as Action, AlarmType, MaintenanceService } fro
 import { listed } from '../../src/base/helpers/words';
 import { op } from '../../src/history';
 import { allAlarms, disarm } from '../plans/run/sender';
-import { pollUntil } from '../waits/wait';
+import { pollUntil } from '../time/wait';
 import { assertEqual, assertThat, ifSupported } from './assertions';
 import { COMPACT } from './kvProbes';
 import { compacting, type Probe, type Probes } from './probe';

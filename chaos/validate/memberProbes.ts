@@ -1,6 +1,6 @@
 /** Probes of the membership API. No member is started, so each new one stays a learner. */
 import { ClusterService, type Member } from '../../src/api';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { assertAlike, assertEqual, assertThat, ifSupported } from './assertions';
 import { allWith, type Probes } from './probe';
 import type { ProbeContext } from './probeContext';

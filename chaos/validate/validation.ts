@@ -7,12 +7,12 @@
  * other row. A timeout counts only if it recurs: that of a request while its row runs alone, and
  * that of an event with a longer wait.
  */
-import { MachineBusy } from '../waits/clock';
+import { MachineBusy } from '../time/clock';
 import { proofs, standingOf, type Recurrence } from '../plans/triage/confirmation';
 import { stopReasonOf, type Stage } from '../stage';
 import { Supervisor, type Incident } from '../stage/supervisor';
 import { SETTLE_MS } from '../targets/survivedPanics';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import type { Attempt, Attempts } from './attempts';
 import { risks } from './probe';
 import { TIMEOUT_MS } from './probeContext';

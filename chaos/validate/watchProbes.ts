@@ -1,6 +1,6 @@
 /** Probes of which events a watch gets, and of the watches on a stream. */
 import { op } from '../../src/history';
-import { pause } from '../waits/wait';
+import { pause } from '../time/wait';
 import { assertEqual, assertThat, RequestFailed } from './assertions';
 import { COMPACT } from './kvProbes';
 import { allWith, compacting, type Probes } from './probe';

@@ -10,7 +10,7 @@ import {
 } from '../../src/etcd/client';
 import { WatchReader } from '../../src/etcd/client/watchReader';
 import type { EtcdKeyValue } from '../../src/history';
-import { pause, pollUntil } from '../waits/wait';
+import { pause, pollUntil } from '../time/wait';
 import { assertEqual, assertThat, isRejection, Late, RequestFailed } from './assertions';
 import type { SeenWatch } from './mismatches';
 import type { Probe } from './probe';

@@ -12,7 +12,7 @@ import {
   type LeaseTimeToLiveOutput,
   type RecordedCompletion,
 } from '../../src/history';
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 import type { Generator, GeneratorOptions, Workload } from './workload';
 
 const locks = ['lock0', 'lock1', 'lock2'];

@@ -15,7 +15,7 @@ import {
   type TxnInput,
   type TxnOperation,
 } from '../../src/history';
-import type { Random } from '../stage/random';
+import type { Random } from '../time/random';
 import { numberedKeys, type Generator, type GeneratorOptions, type Workload } from './workload';
 
 const KEY_COUNT = 6;

@@ -4,7 +4,7 @@ import type { OperationRequest } from '../../src/etcd/client';
 import type { RecordedCompletion, TxnInput, TxnOperation } from '../../src/history';
 import { modelNamed } from '../../models';
 import { profiles } from './profile';
-import { Random } from '../stage/random';
+import { Random } from '../time/random';
 import { workloads, type Workload } from '.';
 
 const CLIENT_COUNT = 4;

@@ -1,7 +1,7 @@
 /** Pins the tests, seeds, work and check ids of command lines, which users' jobs rely on. */
 import { crc32 } from 'node:zlib';
 
-import { Random } from '../../chaos/stage/random';
+import { Random } from '../../chaos/time/random';
 import { scenarioNames, verifyNames } from '../../chaos/run/catalogue';
 import { FakeBuild } from './testing/stories/templates/fakeBuild';
 import { Workplace } from './testing/stories/templates/workplace';

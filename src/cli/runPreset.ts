@@ -1,6 +1,6 @@
 /** Runs the tests that the flags of `verify`, `chaos` or `replay` select, and prints the result. */
 import { TargetError, type TargetChoice } from '../../chaos';
-import { thisMachine } from '../../chaos/waits/machine';
+import { thisMachine } from '../../chaos/time/machine';
 import { runWithCoverage } from '../../chaos/reach/reach';
 import { buildOf } from '../../chaos/run/build';
 import { titleOf } from '../../chaos/run/collect';

@@ -1,5 +1,5 @@
 /** Runs the CI templates on fake builds. docs/benchmarks.md has the rates of drawn stories. */
-import { Random } from '../../chaos/stage/random';
+import { Random } from '../../chaos/time/random';
 import { findingKinds, findingOf } from '../../models';
 import { fixedDefects, type FakeDefect } from './testing/stories/templates/defects';
 import { allExcuses } from './testing/stories/templates/excuses';

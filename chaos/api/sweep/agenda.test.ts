@@ -1,5 +1,5 @@
 /** Feeds the calls of a store to an agenda, and looks at the faults that it chooses. */
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { Agenda, type AgendaOptions } from './agenda';
 import { nameOfVisit } from './visit';
 

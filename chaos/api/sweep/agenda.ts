@@ -16,7 +16,7 @@ import {
   type Unsynced,
 } from '../../../src/base/disk/crashState';
 import { matchesFile, type CallFault } from '../../faults/fileCallTrap';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import type { SweepResult } from './options';
 import { isMomentOf, nameOfVisit, type Occasion, type Visit } from './visit';
 

@@ -15,9 +15,9 @@ import {
   type PowerLoss,
 } from '../../faults/fileCallTrap';
 import type { FileCall, FileCallHandler } from '../../targets/intercepted';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import type { RunningCluster } from '../../targets/target';
-import { pause, settleAll } from '../../waits/wait';
+import { pause, settleAll } from '../../time/wait';
 import type { Occasion, Visit } from './visit';
 
 /** How long a call is held, or a member runs on after an error. */

@@ -15,7 +15,7 @@ import { defineFault } from '../../faults/fault';
 import { assertCanLosePower, callFaults, crashMember, wipeAll } from '../../faults/fileCallTrap';
 import { startStopped } from '../../faults/healing';
 import { allNames, TestMistake } from '../../targets/target';
-import { pause, withTimeout } from '../../waits/wait';
+import { pause, withTimeout } from '../../time/wait';
 import { asError } from '../failure';
 import type { TestState } from '../testState';
 import { Ambush, type AmbushOptions, type Strike } from './ambush';

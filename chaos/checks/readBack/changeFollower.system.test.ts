@@ -4,7 +4,7 @@ import { ChangeFollower } from './changeFollower';
 import type { RunningCluster } from '../../targets/target';
 import { etcdProcess } from '../../targets/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../testing';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 
 describeWithEtcd('ChangeFollower', () => {
   let cluster: RunningCluster;

@@ -24,7 +24,7 @@ import {
   type StoreScope,
 } from '../../targets/storeScope';
 import type { StoreAccess } from '../../targets/target';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 
 /** A partitioned member keeps its stream open but silent, so reopen after this much silence. */
 const SILENT_MS = 3_000;

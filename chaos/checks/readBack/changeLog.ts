@@ -4,7 +4,7 @@
  * The checker uses the changes to decide which indeterminate operations took effect. This also
  * tests the watch itself, since every member must deliver the same changes in the same order.
  */
-import { pauseResponsively } from '../../waits/wait';
+import { pauseResponsively } from '../../time/wait';
 import type {
   EtcdClient,
   Vocabulary,

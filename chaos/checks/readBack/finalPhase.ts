@@ -8,12 +8,12 @@ import { OperationClient, type EtcdClient } from '../../../src/etcd/client';
 import type { HistoryRecorder } from '../../../src/history';
 import { readChanges, type ChangesRead } from './changeLog';
 import { compareMembers, type MemberComparison, type MemberData } from './memberComparison';
-import { MachineBusy, ResponsiveTime } from '../../waits/clock';
-import { waitForService } from '../../waits/service';
+import { MachineBusy, ResponsiveTime } from '../../time/clock';
+import { waitForService } from '../../time/service';
 import { clientOf } from '../../targets/storeClient';
 import type { StoreScope } from '../../targets/storeScope';
 import type { RunningCluster } from '../../targets/target';
-import { pause, waitFor, WaitTimeout } from '../../waits/wait';
+import { pause, waitFor, WaitTimeout } from '../../time/wait';
 import type { Workload } from '../../workloads';
 
 export interface FinalPhaseOptions {

@@ -25,8 +25,8 @@ import {
   revisionInStore,
   type StoreScope,
 } from '../../targets/storeScope';
-import { ResponsiveTime } from '../../waits/clock';
-import { pause, waitFor } from '../../waits/wait';
+import { ResponsiveTime } from '../../time/clock';
+import { pause, waitFor } from '../../time/wait';
 import type { Workload } from '../../workloads';
 
 export interface ComparisonOptions {

@@ -2,7 +2,7 @@
 import { missedBy, replayOf } from '../../../models';
 import type { History, WatchLog } from '../../../src/history';
 import type { FinalPhaseResult } from './finalPhase';
-import { untilIdle } from '../../stage/untilIdle';
+import { untilIdle } from '../../time/untilIdle';
 import { clientOf } from '../../targets/storeClient';
 import type { RunningCluster } from '../../targets/target';
 import type { WatchingClients } from '../../workloads/clients/watchingClients';

@@ -4,7 +4,7 @@
  */
 import { EtcdClient } from '../../../src/etcd/client';
 import type { Capability, Cluster, RunningCluster } from '../../targets/target';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { untilAllFollowOneLeader, type Fault } from '../fault';
 
 const healOptions = { limitMs: 30_000 };

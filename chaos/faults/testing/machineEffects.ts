@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { clockAheadMs } from '../../targets/fakeClock';
 import type { LoopDisk } from '../../targets/loopDisk';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import { faults } from '../faults';
 import type { FaultEffect, EffectBench } from './effectBench';
 

@@ -1,6 +1,6 @@
 /** Tests of the effects of process faults and admin operations. */
 import { resolveAim } from '../aim';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { faults } from '../faults';
 import type { FaultEffect } from './effectBench';
 

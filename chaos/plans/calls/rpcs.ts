@@ -12,7 +12,7 @@ import {
   type RequestOutcome,
   type RequestOptions,
 } from '../../../src/etcd/client';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import {
   bytes,
   messagesLike,

@@ -18,11 +18,11 @@ import {
 } from '../../faults/fileCallTrap';
 import { MessageTrap } from '../../faults/messageTrap';
 import type { FileCall } from '../../targets/intercepted';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { counted, listed } from '../../../src/base/helpers/words';
 import { Undecided } from '../../stage';
 import type { RunningCluster } from '../../targets/target';
-import { settleAll } from '../../waits/wait';
+import { settleAll } from '../../time/wait';
 import { without } from '../format/shapes';
 import {
   faultsAtCalls,

@@ -1,6 +1,6 @@
 import type { EtcdClient } from '../../../src/etcd/client';
 import { op, type EtcdRequest } from '../../../src/history';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import type { Read } from '../../stage/writtenState';
 import { Chain } from './churn';
 

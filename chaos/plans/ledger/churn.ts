@@ -9,7 +9,7 @@ import { findingKinds, findingOf } from '../../../models';
 import { listed, shortened } from '../../../src/base/helpers/words';
 import { prefixEnd, type EtcdClient } from '../../../src/etcd/client';
 import { leavesOf, op, type EtcdKeyValue, type EtcdRequest } from '../../../src/history';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import type { ProvenFinding } from '../../stage';
 import type { Read } from '../../stage/writtenState';
 import { comeback } from '../format/kinds';

@@ -7,7 +7,7 @@
 import type { EtcdClient, RequestOutcome } from '../../../src/etcd/client';
 import { op, type RequestOf } from '../../../src/history';
 import type { Stage } from '../../stage';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import { Background } from '../../stage/background';
 
 export interface LedgerWrite {

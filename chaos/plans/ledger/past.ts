@@ -5,7 +5,7 @@
 import { findingKinds, findingOf } from '../../../models';
 import type { EtcdClient } from '../../../src/etcd/client';
 import { op } from '../../../src/history';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import type { ProvenFinding } from '../../stage';
 import { WrittenState, type Read } from '../../stage/writtenState';
 import { comeback } from '../format/kinds';

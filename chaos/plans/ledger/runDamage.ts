@@ -13,7 +13,7 @@ import { findingOf } from '../../../models';
 import { wipeAndRejoin } from '../../faults/adminFaults';
 import { crashMember } from '../../faults/fileCallTrap';
 import { damageFile, dataFiles } from '../../faults/fileDamage';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { inParallel, Undecided, Unsupported, type ProvenFinding } from '../../stage';
 import { maskedName } from '../../targets/fileCalls/fileGate';
 import { kinds } from '../format/kinds';

@@ -7,7 +7,7 @@ import { membersInState } from '../../faults/fault';
 import { faults } from '../../faults/faults';
 import { wipeAll } from '../../faults/fileCallTrap';
 import { inOrder, resumePaused, startStopped } from '../../faults/healing';
-import { waitForService } from '../../waits/service';
+import { waitForService } from '../../time/service';
 import { inParallel, Undecided, type ProvenFinding, type Stage } from '../../stage';
 import type { Read } from '../../stage/writtenState';
 import { MachineLimit, type UnexpectedExit } from '../../targets/target';

@@ -4,7 +4,7 @@
  * check their responses, and one read at one revision must always have the same result.
  */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import { kinds } from '../format/kinds';
 import type { Addressed, Request } from '../format/plan';
 import { describePlanned } from '../format/traits';

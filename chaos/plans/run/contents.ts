@@ -10,7 +10,7 @@ import type { FeatureName } from '../draw/features';
 import { kinds } from '../format/kinds';
 import { isBulkLease } from '../format/plan';
 import type { StatePart } from '../format/symptoms';
-import { ResponsiveTime } from '../../waits/clock';
+import { ResponsiveTime } from '../../time/clock';
 import { withoutPadding } from '../format/traits';
 import { CaseFailure } from './failure';
 import { memberListAt } from './memberList';

@@ -5,7 +5,7 @@ import { op } from '../../../src/history';
 import type { BuiltState, Unsynced } from '../../../src/base/disk/crashState';
 import { crashMember } from '../../faults/fileCallTrap';
 import { damageFile, dataFiles } from '../../faults/fileDamage';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { Undecided } from '../../stage';
 import { maskedName } from '../../targets/fileCalls/fileGate';
 import { arm, withState } from '../faults/inject';

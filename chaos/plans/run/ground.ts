@@ -8,7 +8,7 @@ import { hasResponse } from '../../stage';
 import { TargetError, type RunningCluster } from '../../targets/target';
 import { panicInLog } from '../../targets/logFiles';
 import { tryListDirectory } from '../../../src/base/runtime/systemFiles';
-import { settleAll } from '../../waits/wait';
+import { settleAll } from '../../time/wait';
 import { limitsOf, SECRET_FILE } from '../format/flags';
 import type { Plan } from '../format/plan';
 import { describeCluster, featuresOfCluster } from '../format/traits';

@@ -7,7 +7,7 @@ import type { BuiltState } from '../../../src/base/disk/crashState';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { watchForPanic } from '../../targets/logFiles';
-import { pollUntil } from '../../waits/wait';
+import { pollUntil } from '../../time/wait';
 import { injectLasting } from '../faults/inject';
 import { lastingFaults, type Healing, type LastingFault } from '../faults/shapes';
 import { kinds } from '../format/kinds';

@@ -1,6 +1,6 @@
 /** One keep-alive stream, whose responses a case awaits one at a time. */
 import type { KeepAliveStream, RequestOptions } from '../../../src/etcd/client';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import type { Request } from '../format/plan';
 import type { Reply } from './reply';
 import type { Sender } from './sender';

@@ -2,7 +2,7 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { counted } from '../../../src/base/helpers/words';
 import type { OutputOf } from '../../../src/history';
-import { MachineBusy, ResponsiveTime } from '../../waits/clock';
+import { MachineBusy, ResponsiveTime } from '../../time/clock';
 import { kinds } from '../format/kinds';
 import {
   FILLED_KEY,

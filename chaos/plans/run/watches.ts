@@ -11,7 +11,7 @@ import {
   type WatchStream,
 } from '../../../src/etcd/client';
 import { op, mapFields } from '../../../src/history';
-import { pauseResponsively } from '../../waits/wait';
+import { pauseResponsively } from '../../time/wait';
 import { WatchAudit } from './watchAudit';
 import { FORGER, type Request, type StepOf } from '../format/plan';
 import { describePlanned } from '../format/traits';

@@ -1,12 +1,12 @@
 /** Observes a cluster after a crash: how many members it takes, and whether they come back. */
 import type { Outage } from '../../../models/controls';
 import { op } from '../../../src/history';
-import { MachineBusy } from '../../waits/clock';
+import { MachineBusy } from '../../time/clock';
 import { healCompanions, inOrder, startStopped } from '../../faults/healing';
-import { waitForService } from '../../waits/service';
+import { waitForService } from '../../time/service';
 import { TargetError } from '../../targets/target';
 import { hasLostPort } from '../../targets/exitReason';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import type { Scene } from '../run/scene';
 import { isAnswer } from '../run/reply';
 

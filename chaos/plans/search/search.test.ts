@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import fc from 'fast-check';
 import { op } from '../../../src/history';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { plansOf as plans, type Scope } from '../draw/drawPlan';
 import { offeredFlags } from '../format/flags';
 import type { Plan, Step } from '../format/plan';

@@ -4,10 +4,10 @@
  */
 import fc from 'fast-check';
 import type { Controls } from '../../../models/controls';
-import type { Random } from '../../stage/random';
-import { SAMPLE_MS } from '../../schedule/admission';
-import type { Turn } from '../../schedule/job';
-import { pause } from '../../waits/wait';
+import type { Random } from '../../time/random';
+import { SAMPLE_MS } from '../../time/schedule/admission';
+import type { Turn } from '../../time/schedule/job';
+import { pause } from '../../time/wait';
 import { hasFault, type Plan } from '../format/plan';
 import { isOfEnvelope } from '../format/symptoms';
 import type { CaseResult } from '../run/caseResult';
@@ -19,7 +19,7 @@ import type { Priority, TriageOptions } from '../triage/options';
 import { Triage } from '../triage/triage';
 import { avoiding } from './avoidance';
 import { Coverage } from './coverage';
-import { shares } from '../../run/budget';
+import { shares } from '../../time/budget';
 
 /** One case to run. */
 export interface Choice {

@@ -1,6 +1,6 @@
 /** Tests what a search and its triage make of the failures that a deadline cuts short. */
 import { plansOfRun } from '../../../reports/verdict/known/storedPlans';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import { restart } from '../format/plan';
 import { failureOfCrash } from '../run/failure';
 import type { Runner } from './replay';

@@ -3,7 +3,7 @@
  * builds get the same plan and the same question, so that neither is favoured.
  */
 import { isApiDeviation, type BuildRuns } from '../../../models/check';
-import { beside } from '../../waits/quiet';
+import { beside } from '../../time/quiet';
 import { compareBuilds, hasRecurred, type Precedent, type Role } from '../../run/compare';
 import type { Failure } from '../run/failure';
 import { needsRepeat, type Recurrence } from './confirmation';

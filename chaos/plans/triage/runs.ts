@@ -3,7 +3,7 @@
  *
  * Invariant: the triage gets every other failure of a run, up to a new one that damages the state.
  */
-import { alone, beside } from '../../waits/quiet';
+import { alone, beside } from '../../time/quiet';
 import type { Plan } from '../format/plan';
 import { without } from '../format/shapes';
 import { isSelfExplaining } from '../format/symptoms';

@@ -5,7 +5,7 @@
  */
 import { rankOf } from '../../../models/check';
 import { isSameSite } from '../../checks/crash';
-import { settleAll } from '../../waits/wait';
+import { settleAll } from '../../time/wait';
 import type { Plan } from '../format/plan';
 import { encode } from '../format/shapes';
 import { isOfEnvelope, isSelfExplaining } from '../format/symptoms';

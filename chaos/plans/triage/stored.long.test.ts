@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import type { CheckResult } from '../../../reports';
 import { plansOfRun } from '../../../reports/verdict/known/storedPlans';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { plansOf, type Scope } from '../draw/drawPlan';
 import { offeredFlags } from '../format/flags';
 import type { Step } from '../format/plan';

@@ -7,7 +7,7 @@
  */
 import { join } from 'node:path';
 
-import { beside } from '../../waits/quiet';
+import { beside } from '../../time/quiet';
 import type { Plan } from '../format/plan';
 import type { CaseResult } from '../run/caseResult';
 import type { Failure } from '../run/failure';

@@ -4,7 +4,7 @@ import type { AuthenticateResponse } from '../../../src/api';
 import type { RawClient } from '../../../src/etcd/client/rawClient';
 import type { WireCall } from '../../../src/etcd/client/wireTap';
 import { Undecided } from '../../stage';
-import { waitForService } from '../../waits/service';
+import { waitForService } from '../../time/service';
 import { outcomeOf } from '../observe';
 import type { Json } from './forms';
 import { PASSWORD } from './samples';

@@ -2,7 +2,7 @@
 import { allRpcs, type Rpc } from '../../../src/api/schema';
 import { sum } from '../../../src/base/helpers/lists';
 import type { RawCall } from '../../../src/etcd/client/rawClient';
-import { pause, pollUntil } from '../../waits/wait';
+import { pause, pollUntil } from '../../time/wait';
 import { keyOf, type Fact, type Recording, type Seen } from '../facts';
 import { formsOf, type Form } from './forms';
 import { leases } from './samples';

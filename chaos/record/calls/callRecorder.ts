@@ -6,7 +6,7 @@
  */
 import { findingKinds, findingOf } from '../../../models';
 import { groupBy } from '../../../src/base/helpers/lists';
-import { MachineBusy } from '../../waits/clock';
+import { MachineBusy } from '../../time/clock';
 import { keyOf, type Fact, type PartContext, type Recording, type Seen } from '../facts';
 import { seenIn } from '../observe';
 import { isDisturbed } from './admin';

@@ -18,7 +18,7 @@ import {
   type RunningCluster,
 } from '../../targets/target';
 import { clientTlsOf } from '../../targets/tlsFiles';
-import { pause, pollUntil, waitFor } from '../../waits/wait';
+import { pause, pollUntil, waitFor } from '../../time/wait';
 import type { PartContext } from '../facts';
 import { Admin, SERVICE_LIMIT_MS } from './admin';
 import { Fixture } from './fixture';

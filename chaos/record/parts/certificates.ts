@@ -11,7 +11,7 @@ import { PortReservation } from '../../targets/freePorts';
 import { startProxy } from '../../targets/grpcProxy';
 import type { RunningCluster } from '../../targets/target';
 import { clientTlsOf } from '../../targets/tlsFiles';
-import { pollUntil } from '../../waits/wait';
+import { pollUntil } from '../../time/wait';
 import { isDisturbed } from '../calls/admin';
 import { helpTextsOf, quickCluster, requireFlag } from '../calls/site';
 import type { Part, PartContext, Recording } from '../facts';

@@ -11,7 +11,7 @@ import { numbersOf, printsEtcdVersion, versionOf } from '../../targets/binaryVer
 import { findBinary } from '../../targets/etcdProcess';
 import { makeTarget, shortLog, withoutUsers, type TargetChoice } from '../../targets/makeTarget';
 import { unsupportedReason, type Cluster } from '../../targets/target';
-import { MachineBusy } from '../../waits/clock';
+import { MachineBusy } from '../../time/clock';
 import { base64 } from '../calls/samples';
 import { quickCluster, Site } from '../calls/site';
 import type { Part, PartContext, Recording, Seen } from '../facts';

@@ -20,7 +20,7 @@ import { emptyReport, reportOf, type ReportOptions } from '../../run/report';
 import { decided } from '../../runners/scenario';
 import { Stage } from '../../stage';
 import { isNotCapable } from '../../targets/target';
-import { WaitTimeout } from '../../waits/wait';
+import { WaitTimeout } from '../../time/wait';
 import { assertSameVersion } from '../plan';
 import { baselineOf, compare, type ClusterBaseline } from '../upgradeMembers';
 import { openBackup, type Backup } from './backup';

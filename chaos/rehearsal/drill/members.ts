@@ -21,7 +21,7 @@ import {
   type RunningCluster,
   type UnexpectedExit,
 } from '../../targets/target';
-import { MachineBusy } from '../../waits/clock';
+import { MachineBusy } from '../../time/clock';
 import { readMetadata } from '../records';
 import { restore } from '../restore';
 import { secondsSince } from '../upgradeMembers';

@@ -3,11 +3,11 @@ import { overallVerdict, skipped, verdictLabels } from '../../../reports';
 import { sum } from '../../../src/base/helpers/lists';
 import type { ChaosResult } from '../../runners/options';
 import type { Scenario } from '../../runners/scenario';
-import type { Job } from '../../schedule/job';
+import type { Job } from '../../time/schedule/job';
 import { hasTag, notRunResult } from '../../stage';
 import type { RunSettings } from '../../stage/test';
 import { API } from '../../validate/results';
-import { shares, TIMED_SECONDS_MIN } from '../budget';
+import { shares, TIMED_SECONDS_MIN } from '../../time/budget';
 import { singleJobTest, type Session, type Test } from '../test';
 import { SIMULATION } from './searches';
 

@@ -5,7 +5,7 @@
 import { skipped, type CheckResult } from '../../../reports';
 import { describeInternalError, isInternalError } from '../../../src/base/helpers/internalError';
 import { casesCheck } from '../../plans/search/results';
-import type { Amount } from '../../schedule/job';
+import type { Amount } from '../../time/schedule/job';
 import { EXPLORE, exploreScenario, SHORT_CASES } from '../../searches/explore/explore';
 import { agreementCheck, responsesCheck } from '../../searches/requests/checks';
 import type { RequestsOptions } from '../../searches/requests/requests';
@@ -13,7 +13,7 @@ import { inconclusiveResults } from '../../searches/requests/results';
 import { flawsIn, sequencesIn } from '../../validate/leads';
 import { API } from '../../validate/results';
 import type { Outcomes } from '../../validate/validate';
-import { finishSecondsOf, shares } from '../budget';
+import { finishSecondsOf, shares } from '../../time/budget';
 import { singleJobTest, skippedTest, type Session, type Test } from '../test';
 
 export const SIMULATION = 'simulation';

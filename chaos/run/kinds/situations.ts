@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { inconclusive, type PropertyResult } from '../../../reports';
 import { checkNameOf } from '../../../reports/result/checkNames';
-import { beside } from '../../waits/quiet';
+import { beside } from '../../time/quiet';
 import { EarlyScripts } from '../../reproduce/runScripts';
 import { SituationJobs } from '../../runners/runSituations';
 import { checkOf, type Situation } from '../../runners/situation';

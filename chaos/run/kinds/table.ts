@@ -5,8 +5,8 @@ import { inconclusive, type PropertyResult } from '../../../reports';
 import { stopReasonOf } from '../../stage';
 import { API, behavioursCheck, resultsOfTable } from '../../validate/results';
 import { rowsOf, type Row } from '../../validate/rows';
-import { pause } from '../../waits/wait';
-import { ROW_TRIALS_MS_MAX } from '../budget';
+import { pause } from '../../time/wait';
+import { ROW_TRIALS_MS_MAX } from '../../time/budget';
 import { singleJobTest, type Test } from '../test';
 
 /** The rows with these titles, or all. */

@@ -13,10 +13,10 @@ import {
   type ChaosOptions,
   type ChaosResult,
 } from '../../runners/options';
-import type { Amount, Slot } from '../../schedule/job';
+import type { Amount, Slot } from '../../time/schedule/job';
 import { agreementCheck } from '../../searches/requests/checks';
 import { TargetError } from '../../targets/target';
-import { shares } from '../budget';
+import { shares } from '../../time/budget';
 import type { WorkloadOptions } from '../build';
 import { singleJobTest, type Outcome, type Session, type Test } from '../test';
 import { REQUESTS, SIMULATION } from './searches';

@@ -1,11 +1,11 @@
 /** Runs single parts of a run, for tests that bring their own clusters or amounts of work. */
 import type { CheckResult, RunReport } from '../../../reports';
-import { thisMachine } from '../../waits/machine';
+import { thisMachine } from '../../time/machine';
 import type { ChaosResult } from '../../runners/options';
 import { runScenario, type ScenarioOptions } from '../../runners/runScenario';
 import { SituationJobs, type SituationsOptions } from '../../runners/runSituations';
 import type { Scenario } from '../../runners/scenario';
-import { Scheduler } from '../../schedule/scheduler';
+import { Scheduler } from '../../time/schedule/scheduler';
 import type { TargetChoice } from '../../targets/makeTarget';
 import { buildOf, type Build } from '../build';
 import { scenarioTest } from '../kinds/scenarios';

@@ -11,7 +11,7 @@ import {
   type Unsynced,
 } from '../../../src/base/disk/crashState';
 import type { ActivityName } from '../../plans/format/ledgerSteps';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import type { Attempt } from '../../plans/ledger/points';
 
 /** From most to least at stake. A rename replaces a whole file, and a small write a few records. */

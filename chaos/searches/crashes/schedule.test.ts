@@ -1,5 +1,5 @@
 import type { ActivityName } from '../../plans/format/ledgerSteps';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { attemptNamed, nameOfAttempt, stateOf, type Attempt } from '../../plans/ledger/points';
 import { Schedule } from './schedule';
 

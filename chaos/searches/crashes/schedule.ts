@@ -11,7 +11,7 @@ import type { CallFault } from '../../faults/fileCallTrap';
 import type { FaultAtCall } from '../../plans/faults/shapes';
 import type { ActivityName } from '../../plans/format/ledgerSteps';
 import type { StepOutcome, Trace } from '../../plans/ledger/outcome';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import { activities } from '../../plans/ledger/activities';
 import { stateOf, type Attempt } from '../../plans/ledger/points';
 import { riskKinds, Risks } from './risks';

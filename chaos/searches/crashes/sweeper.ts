@@ -7,7 +7,7 @@ import type { Trace } from '../../plans/ledger/outcome';
 import { nameOfAttempt, stepsOfAttempt, type Attempt } from '../../plans/ledger/points';
 import type { CaseResult } from '../../plans/run/caseResult';
 import type { Choice } from '../../plans/search/search';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import { Unsupported } from '../../stage';
 import { unsupportedReason, type Cluster } from '../../targets/target';
 import { activities, isPossible } from '../../plans/ledger/activities';

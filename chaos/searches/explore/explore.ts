@@ -9,8 +9,8 @@ import type fc from 'fast-check';
 import type { CheckResult } from '../../../reports';
 import { counted, shortened } from '../../../src/base/helpers/words';
 import type { SearchSettings } from '../../plans/triage/earlier';
-import { thisMachine } from '../../waits/machine';
-import { Admission } from '../../schedule/admission';
+import { thisMachine } from '../../time/machine';
+import { Admission } from '../../time/schedule/admission';
 import type { Stage } from '../../stage';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
 import { Workers } from '../../runners/workers';
@@ -38,7 +38,7 @@ import {
   openGround,
   type OpenedGround,
 } from '../../plans/search/openGround';
-import { finishSecondsOf, startClock } from '../../run/budget';
+import { finishSecondsOf, startClock } from '../../time/budget';
 import type { ExploreWork } from '../../stage/test';
 import { planWithoutFlaws } from '../../plans/search/avoidance';
 import { titleOf } from '../../plans/run/titles';

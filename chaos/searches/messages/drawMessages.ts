@@ -9,7 +9,7 @@ import { MIB } from '../../../src/base/helpers/sizes';
 import { isRepeatable, messageKinds, type MessageKind } from '../../targets/intercepted';
 import type { KillAtMessage } from '../../plans/faults/shapes';
 import type { Step, StepOf } from '../../plans/format/plan';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 
 /** Values above 1 MiB exceed the usual size limit of a message, and so are sent alone. */
 const valueSizes = [48, Math.round(1.05 * MIB)];

@@ -1,5 +1,5 @@
 /** The scenario `messages`: plans of faults that are aimed at single Raft messages. */
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { peerSweep } from '../sweep';
 import { drawMessageSteps } from './drawMessages';
 

@@ -8,7 +8,7 @@ import type { Failure } from '../../plans/run/failure';
 import { avoiding } from '../../plans/search/avoidance';
 import type { Choice } from '../../plans/search/search';
 import type { Result } from '../../plans/triage/investigation';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import { isOpenRangeFailure } from './findings';
 import { planOf } from './plans';
 

@@ -18,8 +18,8 @@ import { earlierOn, otherBuildOf, openGround } from '../../plans/search/openGrou
 import { controlsOf } from '../../plans/search/results';
 import { Search } from '../../plans/search/search';
 import type { EarlierDefects, SearchContext } from '../../plans/triage/earlier';
-import { Random } from '../../stage/random';
-import type { Amount, Turn } from '../../schedule/job';
+import { Random } from '../../time/random';
+import type { Amount, Turn } from '../../time/schedule/job';
 import { runTest, type MakeCluster, type Stage } from '../../stage';
 import { makeTarget, type TargetChoice } from '../../targets/makeTarget';
 import { isAccepted } from '../../plans/search/controls';

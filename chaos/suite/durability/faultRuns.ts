@@ -4,7 +4,7 @@ import { inconclusive, passed, type CheckResult } from '../../../reports';
 import type { Fault } from '../../faults/fault';
 import { allFaults, faults } from '../../faults/faults';
 import { OPERATIONS_MIN } from '../../runners/options';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import type { RunSettings, Stage } from '../../stage';
 import { unsupportedReason } from '../../targets/target';
 import { loopDiskSkipReason } from '../../targets/loopDisk';

@@ -14,7 +14,7 @@ import { Undecided, Unsupported, withoutProof, type TestVerdict, type Stage } fr
 import { compactedIndex } from '../../stage/gauges/logWindow';
 import { withSnapshotProof } from '../../stage/gauges/snapshotLog';
 import { shortLog, type TargetOptions } from '../../targets/makeTarget';
-import { pauseResponsively } from '../../waits/wait';
+import { pauseResponsively } from '../../time/wait';
 import { fillKeys } from '../filling';
 import type { Situation } from '../../runners/situation';
 import { leaveBehind, nonLeaders, untilServes } from '../snapshots/leftBehind';

@@ -2,7 +2,7 @@ import { EtcdClient } from '../../../src/etcd/client';
 import type { RunningCluster } from '../../targets/target';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
-import { pause, waitFor } from '../../waits/wait';
+import { pause, waitFor } from '../../time/wait';
 
 const TTL_SECONDS = 2;
 /** Time limit for an unrenewed lease to expire; it allows for several elections in a row. */

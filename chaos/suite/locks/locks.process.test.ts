@@ -2,7 +2,7 @@
 import { EtcdClient } from '../../../src/etcd/client';
 import { startGrpcServer, type ReadView } from '../../../src/reference/server/services';
 import { SoloBackend } from '../../../src/reference/server/services/testing/soloBackend';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { LockUser, checkLockUsers } from './locks';
 
 const USER_COUNT = 4;

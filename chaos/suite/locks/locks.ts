@@ -7,9 +7,9 @@ import { checkFencing } from '../../../models';
 import { ElectionService, LockService } from '../../../src/api';
 import type { EtcdClient } from '../../../src/etcd/client';
 import { op, type Operation } from '../../../src/history';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import { violation, pass, noVerdict, type TestVerdict } from '../../stage';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import { Background } from '../../stage/background';
 import type { Situation } from '../../runners/situation';
 

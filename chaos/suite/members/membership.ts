@@ -10,7 +10,7 @@ import {
   type StepMark,
   type Stage,
 } from '../../stage';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import type { Situation } from '../../runners/situation';
 
 export async function listMembers(stage: Stage, endpoint: number): Promise<readonly Member[]> {

@@ -8,7 +8,7 @@ import type { RunningCluster } from '../../targets/target';
 import { etcdProcess, findOnPath } from '../../targets/etcdProcess';
 import { referenceProcess } from '../../targets/referenceProcess';
 import { quickTimings } from '../../testing';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { etcdctlScripts } from './testing/etcdctlScripts';
 import { EtcdctlSession } from './testing/etcdctlSession';
 

@@ -2,7 +2,7 @@
 import { pass, runTest, type Stage, type TestVerdict } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { VirtualMachine } from '../../testing/virtualMachine';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../../runners/situation';
 import { listedLease, withAftermathChecks } from './aftermath';

@@ -1,7 +1,7 @@
 /** The checks at the end of a test: no watch got an excess response, and nothing is left behind. */
 import type { FindingKind } from '../../../models';
 import { firstResult } from '../../../src/base/helpers/lists';
-import { Control, ResponsiveTime } from '../../waits/clock';
+import { Control, ResponsiveTime } from '../../time/clock';
 import { violation, unlessUnsupported, type FailVerdict, type Stage } from '../../stage';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../../runners/situation';

@@ -19,7 +19,7 @@ import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { checkSameState } from '../../stage/sameState';
 import { unsupportedReason } from '../../targets/target';
 import { scenarioOf, decided } from '../../runners/scenario';
-import { pollUntil } from '../../waits/wait';
+import { pollUntil } from '../../time/wait';
 import { isLogCall } from '../durability/phases';
 
 const VALUE_BYTES = 64 * 1024;

@@ -14,7 +14,7 @@ import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { memoryBytesMax } from '../../stage/memory';
 import { checkSameState } from '../../stage/sameState';
 import { unsupportedReason } from '../../targets/target';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { scenarioOf, decided } from '../../runners/scenario';
 import { needsThreeMembers } from '../../runners/situation';
 import { untilSeen, openReader, type EventReader } from '../watches/eventReader';

@@ -5,7 +5,7 @@
  * entries are enough.
  */
 import { faults } from '../../faults/faults';
-import { waitForService } from '../../waits/service';
+import { waitForService } from '../../time/service';
 import { Undecided, type Stage } from '../../stage';
 
 const ENTRIES_MISSED = 160;

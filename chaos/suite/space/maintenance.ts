@@ -8,7 +8,7 @@ import { passed, inconclusive, type CheckResult } from '../../../reports';
 import { AlarmRequest_AlarmAction, AlarmType, MaintenanceService } from '../../../src/api';
 import { MIB } from '../../../src/base/helpers/sizes';
 import type { RunSettings, Stage } from '../../stage';
-import { ResponsiveTime } from '../../waits/clock';
+import { ResponsiveTime } from '../../time/clock';
 import { SteadyWriter } from '../../workloads/clients/steadyWriter';
 import { scenarioOf, decided } from '../../runners/scenario';
 

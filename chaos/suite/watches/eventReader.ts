@@ -6,7 +6,7 @@
  */
 import type { EtcdClient, WatchInit, WatchStream } from '../../../src/etcd/client';
 import type { Stage } from '../../stage';
-import { untilIdle } from '../../stage/untilIdle';
+import { untilIdle } from '../../time/untilIdle';
 import { storeClient } from '../../targets/storeClient';
 import type { StoreAccess } from '../../targets/target';
 

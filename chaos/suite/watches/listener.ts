@@ -11,7 +11,7 @@ import {
   type FailVerdict,
   type Stage,
 } from '../../stage';
-import { untilIdle } from '../../stage/untilIdle';
+import { untilIdle } from '../../time/untilIdle';
 import { SETTLE_MS, WatchAudit } from '../../plans/run/watchAudit';
 
 /** One event, notification or state change of a watch stream. */

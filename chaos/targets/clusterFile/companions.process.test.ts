@@ -9,7 +9,7 @@ import { observeOutage } from '../../plans/search/outage';
 import { Stage } from '../../stage';
 import type { RunningCluster } from '../target';
 import { describeWithEtcd } from '../../testing';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { clusterFileNamed, clusterFromFile } from './clusterFile';
 
 describeWithEtcd('a companion process that the members depend on', () => {

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { runProgram } from '../../../src/base/runtime/runProgram';
 import type { Program, RecordedCompanion } from '../../reproduce/transcript';
 import { isTargetError, TargetError, type Companions, type CompanionView } from '../target';
-import { waitUntil, type WaitOptions } from '../../waits/wait';
+import { waitUntil, type WaitOptions } from '../../time/wait';
 import { freePorts } from '../freePorts';
 import { LinkProxies, type LinkRoute } from '../linkProxies';
 import { maskLog, superviseLog } from '../logFiles';

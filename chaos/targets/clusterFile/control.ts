@@ -10,7 +10,7 @@ import { connect } from 'node:net';
 import { bareHost } from '../../../src/base/helpers/hosts';
 import { runProgram } from '../../../src/base/runtime/runProgram';
 import { TargetError, type MemberState } from '../target';
-import { waitFor, waitUntil } from '../../waits/wait';
+import { waitFor, waitUntil } from '../../time/wait';
 import { MemberUnit, type UnitAction } from '../memberUnit';
 
 /** The shell command for each action on a member. Omitted actions are unsupported. */

@@ -1,6 +1,6 @@
 /** Finds or pulls images, and derives the command that runs a member in a third-party image. */
 import { TargetError } from '../target';
-import { WaitTimeout, withTimeout } from '../../waits/wait';
+import { WaitTimeout, withTimeout } from '../../time/wait';
 import { howToBuild, imageMissing } from './pod';
 import { hasImage, type ContainerRuntime } from './runtime';
 

@@ -11,7 +11,7 @@ import { endOfLog } from '../memberProcess';
 import type { FileContents } from '../memberSetup';
 import { MemberUnit, STOP_LIMIT_MS } from '../memberUnit';
 import type { MemberState } from '../target';
-import { waitFor, withTimeout } from '../../waits/wait';
+import { waitFor, withTimeout } from '../../time/wait';
 import { tryReadFile } from '../../../src/base/runtime/systemFiles';
 import { EngineMemory } from './engineMemory';
 import { shadowedVariables } from './images';

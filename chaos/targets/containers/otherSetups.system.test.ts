@@ -8,7 +8,7 @@ import { faults, withCluster, type Address, type MemberSetup } from '../../api';
 import { partition } from '../../faults/networkFaults';
 import { memberMiB } from '../../stage/gauges/memorySampler';
 import { describeWithDocker, quickTimings } from '../../testing';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { etcdContainers, imageContainers } from '../containerCluster';
 import { dockerHostFromContext } from './dockerContext';
 import { anonymousBytesIn, EngineMemory } from './engineMemory';

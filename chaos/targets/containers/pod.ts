@@ -6,7 +6,7 @@
  * provides the network tools, so the member can use any image.
  */
 import { TargetError } from '../target';
-import { withTimeout } from '../../waits/wait';
+import { withTimeout } from '../../time/wait';
 import { linkCutters } from './linkCutter';
 import { PodLinks, probeTools } from './podLinks';
 import { openShell } from './podShell';

@@ -4,7 +4,7 @@
  */
 import { PassThrough, type Duplex, type Readable, type Writable } from 'node:stream';
 
-import { waitFor, withTimeout } from '../../waits/wait';
+import { waitFor, withTimeout } from '../../time/wait';
 import type { Engine, EngineContainer } from './runtime';
 
 const COMMAND_LIMIT_MS = 10_000;

@@ -8,7 +8,7 @@
 import { rm } from 'node:fs/promises';
 
 import { reap } from '../reaper';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import { connectContainerRuntime } from './runtime';
 import { removeCluster } from './sweep';
 

@@ -12,7 +12,7 @@ import { networkInterfaces } from 'node:os';
 import type * as Testcontainers from 'testcontainers';
 
 import { TargetError } from '../target';
-import { withTimeout } from '../../waits/wait';
+import { withTimeout } from '../../time/wait';
 import { tryReadFile } from '../../../src/base/runtime/systemFiles';
 import { dockerHostFromContext } from './dockerContext';
 

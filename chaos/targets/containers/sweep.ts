@@ -1,7 +1,7 @@
 /** Removes a cluster's containers and networks by label, after normal and killed runs alike. */
 import { statusOf, type Engine } from './runtime';
 import { decodeRunner, encodeRunner, livenessOf, thisRunner } from './runner';
-import { waitUntil } from '../../waits/wait';
+import { waitUntil } from '../../time/wait';
 
 /** Label on everything that this program creates in an engine. */
 export const PROJECT_LABEL = 'raft-crucible';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
 
 import type { FileCall } from '../intercepted';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { isStopped, MemberProcess } from '../memberProcess';
 import { familyOf } from '../processFamily';
 import { FileGate, fileGateSkipReason, maskedName } from './fileGate';

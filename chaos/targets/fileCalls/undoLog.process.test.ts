@@ -9,7 +9,7 @@ import {
   stateNamed,
   type DiskModel,
 } from '../../../src/base/disk/crashState';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { FileGate, fileGateSkipReason } from './fileGate';
 import { PERL_PRELUDE, runBehindGate } from './testing/scripts';
 import { UndoLog, type UndoLogOptions } from './undoLog';

@@ -7,7 +7,7 @@ import { encodeFrame } from '../../../src/reference/transport/codec';
 import { frameHeader } from '../../../src/reference/transport/frames';
 import { encodeHello } from '../../../src/reference/transport/handshake';
 import { messageKinds, type MessageFields, type RaftMessage } from '../intercepted';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { decodeEtcdMessage } from './etcdProtocol';
 import { FrameSplitter } from './frames';
 import { MessageProxies } from './messageProxies';

@@ -3,7 +3,7 @@
  * affect other clients. All workloads of a run share one instance, and thus one limit.
  */
 import { formatMib } from '../../../models/memory';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 
 /** Operations that affect other clients, by their `--allow` name, with their side effects. */
 export const intrusions = {

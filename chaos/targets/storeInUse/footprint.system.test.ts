@@ -4,7 +4,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { EtcdClient } from '../../../src/etcd/client';
 import { EtcdProcess } from '../../../src/etcd/client/testing/etcdProcess';
 import { withProgram } from '../../../src/etcd/client/testing/withProgram';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { Footprint } from './footprint';
 
 withProgram(describe, 'etcd', ['--version'])('the data of a run', () => {

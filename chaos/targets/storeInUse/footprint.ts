@@ -7,8 +7,8 @@
  */
 import { EtcdClient, prefixEnd, type EtcdClientOptions } from '../../../src/etcd/client';
 import { op, type EtcdKeyValue, type EtcdRequest, type OutputOf } from '../../../src/history';
-import { ResponsiveTime } from '../../waits/clock';
-import { pause } from '../../waits/wait';
+import { ResponsiveTime } from '../../time/clock';
+import { pause } from '../../time/wait';
 import { RunLeases } from './runLeases';
 
 /** Prefix of the keys of all runs, and the only range that a user needs permission for. */

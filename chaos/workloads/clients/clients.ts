@@ -9,7 +9,7 @@
 import { OperationClient } from '../../../src/etcd/client';
 import { hasResponse } from '../../../reports';
 import { storeClient } from '../../targets/storeClient';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import type { Workload } from '..';
 import type { Quota } from './quota';
 import type { ClientSetting } from './watchingClients';

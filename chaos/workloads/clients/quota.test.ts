@@ -1,8 +1,8 @@
 /** Tests on virtual time that a quota gives fast and slow stores the same work. */
 import fc from 'fast-check';
 
-import { alone } from '../../waits/quiet';
-import { pause } from '../../waits/wait';
+import { alone } from '../../time/quiet';
+import { pause } from '../../time/wait';
 import { Quota } from './quota';
 
 beforeEach(() => jest.useFakeTimers());

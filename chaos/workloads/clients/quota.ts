@@ -5,7 +5,7 @@
  * fault hits clients at full speed. The rest is spread over the time of the fault and the recovery.
  * A request without a response is not counted, because it shows nothing about the store.
  */
-import { isHeldBack } from '../../waits/quiet';
+import { isHeldBack } from '../../time/quiet';
 
 /** The part of a share that is released just before the fault, which comes halfway through it. */
 const BURST_SHARE = 0.3;

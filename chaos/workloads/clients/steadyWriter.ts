@@ -1,6 +1,6 @@
 /** A client that writes continuously, to measure how long writes stall. */
-import { ResponsiveTime } from '../../waits/clock';
-import { pause } from '../../waits/wait';
+import { ResponsiveTime } from '../../time/clock';
+import { pause } from '../../time/wait';
 import type { EtcdClient } from '../../../src/etcd/client';
 
 const WRITE_LIMIT_MS = 1_000;

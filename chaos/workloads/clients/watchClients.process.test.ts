@@ -12,9 +12,9 @@ import {
   type WatchResponse,
 } from '../../../src/api';
 import type { WatchLog } from '../../../src/history';
-import { Random } from '../../stage/random';
+import { Random } from '../../time/random';
 import { wholeStoreScope } from '../../targets/storeScope';
-import { waitFor } from '../../waits/wait';
+import { waitFor } from '../../time/wait';
 import { WatchClients } from './watchClients';
 
 const keys = ['a', 'b', 'c', 'd'];

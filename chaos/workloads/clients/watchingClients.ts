@@ -7,7 +7,7 @@ import {
   type WatchStream,
 } from '../../../src/etcd/client';
 import type { WatchRequest, WatchResponse, HistoryRecorder, WatchLog } from '../../../src/history';
-import type { Random } from '../../stage/random';
+import type { Random } from '../../time/random';
 import { storeClient } from '../../targets/storeClient';
 import { rangeOfScope, revisionInStore, type StoreScope } from '../../targets/storeScope';
 import type { Member, StoreAccess } from '../../targets/target';

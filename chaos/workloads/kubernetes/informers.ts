@@ -15,7 +15,7 @@ import {
   resources,
   shortenValue,
 } from '../../../src/etcd/kubernetes';
-import { pause } from '../../waits/wait';
+import { pause } from '../../time/wait';
 import {
   Watcher,
   WatcherGroup,

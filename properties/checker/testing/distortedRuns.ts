@@ -3,7 +3,7 @@
  * responses. The history stays mostly correct, so most of the checkers' code runs before they fail.
  */
 import { finalJudgeOptions } from '../../../chaos/checks/judgeOptions';
-import { Random } from '../../../chaos/stage/random';
+import { Random } from '../../../chaos/time/random';
 import type { Workload } from '../../../chaos/workloads';
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
 import { KVService, LeaseService } from '../../../src/api';

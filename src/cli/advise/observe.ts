@@ -5,7 +5,7 @@
  * The cost is bounded. The watch stops after a fixed number of bytes, and the search is throttled
  * to 1% of one member's time, however many keys there are.
  */
-import { pause } from '../../../chaos/waits/wait';
+import { pause } from '../../../chaos/time/wait';
 import {
   memberAdviceFor,
   memoryOf,

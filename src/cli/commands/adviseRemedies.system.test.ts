@@ -8,7 +8,7 @@ import { clientOf } from '../../../chaos';
 import { etcdProcess, findOnPath } from '../../../chaos/targets/etcdProcess';
 import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 import { describeWithEtcd } from '../../../chaos/testing';
-import { waitFor } from '../../../chaos/waits/wait';
+import { waitFor } from '../../../chaos/time/wait';
 import { AlarmRequest_AlarmAction, AlarmType, MaintenanceService } from '../../api';
 import { observe } from '../advise/observe';
 

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import type { RunningCluster } from '../../../chaos/targets/target';
 import { loopDiskSkipReason } from '../../../chaos/targets/loopDisk';
 import { referenceProcess } from '../../../chaos/targets/referenceProcess';
-import { waitFor } from '../../../chaos/waits/wait';
+import { waitFor } from '../../../chaos/time/wait';
 import { EtcdClient } from '../../etcd/client';
 import { untilOk } from '../../reference/server/testing/memberCluster';
 

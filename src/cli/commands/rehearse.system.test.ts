@@ -17,7 +17,7 @@ import { unshareCommand } from '../../../chaos/rehearsal/sealedNetwork';
 import { etcdProcess, findOnPath } from '../../../chaos/targets/etcdProcess';
 import { versionOf } from '../../../chaos/targets/binaryVersions';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
-import { waitFor } from '../../../chaos/waits/wait';
+import { waitFor } from '../../../chaos/time/wait';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { programEnvironment } from '../../../chaos/targets/programEnvironment';
 

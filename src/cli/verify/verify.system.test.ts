@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { thisMachine } from '../../../chaos/waits/machine';
+import { thisMachine } from '../../../chaos/time/machine';
 import { buildOf } from '../../../chaos/run/build';
 import { situationsTest } from '../../../chaos/run/kinds/situations';
 import { run } from '../../../chaos/run/run';

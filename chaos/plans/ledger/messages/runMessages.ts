@@ -4,7 +4,7 @@
  */
 import { counted, listed } from '../../../../src/base/helpers/words';
 import { resumePaused } from '../../../faults/healing';
-import type { Random } from '../../../stage/random';
+import type { Random } from '../../../time/random';
 import { faultsAtMessages } from '../../faults/shapes';
 import type { Step, StepOf } from '../../format/plan';
 import type { StepOutcome } from '../outcome';

@@ -10,7 +10,7 @@ import { SoloBackend } from '../../../../src/reference/server/services/testing/s
 import type { MakeCluster } from '../../../stage';
 import { stubCluster, stubStatus } from '../../../stage/testing';
 import type { Capability, RunningCluster, UnexpectedExit } from '../../../targets/target';
-import { pause } from '../../../waits/wait';
+import { pause } from '../../../time/wait';
 
 export interface SoloDefects {
   /** Whether the member loses its data at a restart. */

@@ -5,7 +5,7 @@
  * up to five minutes. To avoid that backoff, the pod is deleted instead, and the StatefulSet
  * creates a new one on the same volume.
  */
-import { waitFor, WaitTimeout } from '../../../waits/wait';
+import { waitFor, WaitTimeout } from '../../../time/wait';
 import type { Kubectl } from './kubectl';
 import type { PodInfo } from './podFacts';
 import { SidecarShell } from './sidecarShell';

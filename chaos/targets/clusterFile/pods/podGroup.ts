@@ -3,7 +3,7 @@
  * against the store: the fault is reported as unsupported, with the reason, and no link stays cut.
  */
 import { TargetError, unsupportedReason, type Capability, type LinkShape } from '../../target';
-import { waitUntil } from '../../../waits/wait';
+import { waitUntil } from '../../../time/wait';
 import type { Abilities } from '../../abilities';
 import { needsNetem, type PodLinks } from '../../containers/podLinks';
 import type { UnitAction } from '../../memberUnit';

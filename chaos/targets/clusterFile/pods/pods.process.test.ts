@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
-import { waitFor } from '../../../waits/wait';
+import { waitFor } from '../../../time/wait';
 import { probedEndpoints } from '../../endpoints';
 import { FakePods, type FakePod } from '../testing/fakePods';
 import { PodGroup } from './podGroup';

@@ -1,7 +1,7 @@
 /** Runs Perl scripts that make exact system calls, behind a gate. */
 import { dirname, join } from 'node:path';
 
-import { waitUntil } from '../../../waits/wait';
+import { waitUntil } from '../../../time/wait';
 import { MemberProcess } from '../../memberProcess';
 import type { FileGate } from '../fileGate';
 import { systemCalls } from '../filter';

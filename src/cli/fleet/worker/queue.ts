@@ -7,7 +7,7 @@
 import { hostname } from 'node:os';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { pause, withGracePeriod } from '../../../../chaos/waits/wait';
+import { pause, withGracePeriod } from '../../../../chaos/time/wait';
 import { abilityOf, fileNameOf, jobId, type Ability, type Job } from '../job';
 import {
   firstJobs,

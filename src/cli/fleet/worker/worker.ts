@@ -6,7 +6,7 @@
  * mistaken for a correct store.
  */
 import { hostname } from 'node:os';
-import { pause } from '../../../../chaos/waits/wait';
+import { pause } from '../../../../chaos/time/wait';
 import { followUps } from '../followUps';
 import { groupFailures } from '../failures';
 import { jobArguments, jobId, secondsMax, type Job } from '../job';

@@ -11,7 +11,7 @@ import { featuresOfCluster, featuresOfStep } from '../../../../chaos/plans/forma
 import type { CaseResult } from '../../../../chaos/plans/run/caseResult';
 import { failureOfCrash, type Failure } from '../../../../chaos/plans/run/failure';
 import type { RunOptions } from '../../../../chaos/plans/run/ground';
-import type { Random } from '../../../../chaos/stage/random';
+import type { Random } from '../../../../chaos/time/random';
 import { findingKinds } from '../../../../models';
 import { leavesOf } from '../../../history';
 

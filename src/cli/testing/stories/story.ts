@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import fc from 'fast-check';
 import { parsePlan } from '../../../../chaos/plans/format/planFile';
-import { Random } from '../../../../chaos/stage/random';
+import { Random } from '../../../../chaos/time/random';
 import type { Finding } from '../../../../models';
 import { rankOf } from '../../../../models/check';
 import {

@@ -2,13 +2,13 @@
 import { join } from 'node:path';
 
 import type { ChaosResult } from '../../../../../chaos';
-import type { Machine } from '../../../../../chaos/waits/machine';
+import type { Machine } from '../../../../../chaos/time/machine';
 import { featureNames } from '../../../../../chaos/plans/draw/features';
 import { kinds } from '../../../../../chaos/plans/format/kinds';
 import type { Plan } from '../../../../../chaos/plans/format/plan';
 import { planText } from '../../../../../chaos/plans/format/planFile';
 import type { Ground } from '../../../../../chaos/plans/run/ground';
-import type { Random } from '../../../../../chaos/stage/random';
+import type { Random } from '../../../../../chaos/time/random';
 import type { Build } from '../../../../../chaos/run/build';
 import type { ScenarioOptions } from '../../../../../chaos/runners/runScenario';
 import { explore, EXPLORE, roomFor } from '../../../../../chaos/searches/explore/explore';
@@ -17,7 +17,7 @@ import type { Cluster } from '../../../../../chaos/targets/target';
 import type { TargetChoice } from '../../../../../chaos/targets/makeTarget';
 import { rowsOf, type Row } from '../../../../../chaos/validate/rows';
 import type { Outcome } from '../../../../../chaos/validate/validation';
-import { pause } from '../../../../../chaos/waits/wait';
+import { pause } from '../../../../../chaos/time/wait';
 import { findingKinds, findingOf, type Finding } from '../../../../../models';
 import { answers, failed, inconclusive, passed, type CheckResult } from '../../../../../reports';
 import { op } from '../../../../history';

@@ -1,7 +1,7 @@
 /** Draws two builds and a user's past, runs a CI template on them, and judges its exit code. */
 import fc from 'fast-check';
 
-import { Random } from '../../../../../chaos/stage/random';
+import { Random } from '../../../../../chaos/time/random';
 import type { RunReport } from '../../../../../reports';
 import { fakeDefects, type FakeDefect } from './defects';
 import { excusesIn } from './excuses';

@@ -1,6 +1,6 @@
 /** A store does not count as idle while either the client or the store is starved of CPU. */
 import { VirtualMachine } from '../testing/virtualMachine';
-import { pause } from '../waits/wait';
+import { pause } from './wait';
 import { untilIdle, type WaitOutcome } from './untilIdle';
 
 interface FakeTiming {

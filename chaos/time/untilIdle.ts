@@ -4,8 +4,8 @@
  * be starved of CPU. So a store counts as idle only if it repeatedly responds quickly while nothing
  * arrives.
  */
-import { Control, MachineBusy, ResponsiveTime } from '../waits/clock';
-import { pollUntil } from '../waits/wait';
+import { Control, MachineBusy, ResponsiveTime } from './clock';
+import { pollUntil } from './wait';
 
 export interface IdleOptions {
   readonly isDone: () => boolean;

@@ -1,5 +1,5 @@
 /** Prints each finding when it is made, so that nobody has to wait for the end of a long run. */
-import type { PropertyResult } from '../../reports';
+import type { PropertyResult } from '../../../reports';
 
 type Announce = (test: string, results: readonly PropertyResult[]) => void;
 

@@ -2,8 +2,8 @@
  * Decides when one more test may start. Most tests wait for elections and timeouts, so a fixed
  * number at a time would either leave the CPUs idle or overload them.
  */
-import { MIB } from '../../src/base/helpers/sizes';
-import type { CpuTimes, Machine } from '../waits/machine';
+import { MIB } from '../../../src/base/helpers/sizes';
+import type { CpuTimes, Machine } from '../machine';
 
 /** How often the CPU use is sampled. A fixed test needs about this long to show its load. */
 export const SAMPLE_MS = 200;

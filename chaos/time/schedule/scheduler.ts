@@ -11,12 +11,12 @@
  */
 import { setMaxListeners } from 'node:events';
 
-import { inconclusive, skipped, type CheckResult } from '../../reports';
-import { sum } from '../../src/base/helpers/lists';
-import { OutOfTime } from '../waits/errors';
-import { thisMachine, type Machine } from '../waits/machine';
-import { reserveSecondsOf, shares } from '../run/budget';
-import { pause } from '../waits/wait';
+import { inconclusive, skipped, type CheckResult } from '../../../reports';
+import { sum } from '../../../src/base/helpers/lists';
+import { OutOfTime } from '../errors';
+import { thisMachine, type Machine } from '../machine';
+import { reserveSecondsOf, shares } from '../budget';
+import { pause } from '../wait';
 import { Admission, SAMPLE_MS, type RunningCounts } from './admission';
 import { jobKinds, type Budget, type Job, type Slot, type Turn } from './job';
 import { elapsedSecondsOf, Pace, type RunningJob } from './pace';

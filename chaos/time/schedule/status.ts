@@ -1,5 +1,5 @@
 /** Describes a run while it goes on: its time, and one line for each part. */
-import { groupBy } from '../../src/base/helpers/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import type { Job } from './job';
 import type { RunningJob } from './pace';
 

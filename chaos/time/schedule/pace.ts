@@ -1,5 +1,5 @@
 /** Estimates how long jobs take, from their usual durations and from what this run has measured. */
-import { sum } from '../../src/base/helpers/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import type { Job } from './job';
 
 export interface RunningJob {

@@ -1,6 +1,6 @@
 /** Limits how much work runs at once outside the scheduler, such as the reruns of a comparison. */
-import { thisMachine } from '../waits/machine';
-import { pause, settleAll } from '../waits/wait';
+import { thisMachine } from '../machine';
+import { pause, settleAll } from '../wait';
 import { Admission, SAMPLE_MS } from './admission';
 
 /** Starts work in the order of arrival, and runs as much at once as the machine has room for. */

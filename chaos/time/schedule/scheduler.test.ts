@@ -1,9 +1,9 @@
 /** Tests the scheduler on virtual time, with jobs that only wait and machines that only report. */
 import fc from 'fast-check';
 
-import { OutOfTime } from '../waits/errors';
-import type { Machine } from '../waits/machine';
-import { pause } from '../waits/wait';
+import { OutOfTime } from '../errors';
+import type { Machine } from '../machine';
+import { pause } from '../wait';
 import type { Job } from './job';
 import { Scheduler, type SchedulerOptions } from './scheduler';
 
