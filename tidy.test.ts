@@ -215,9 +215,9 @@ const misnamedConstants: readonly (readonly [RegExp, string])[] = [
 
 /** Files that may create clients: the login check, the one for all runs, and the cleanup. */
 const clientCreators = [
-  'chaos/targets/endpoints.ts',
-  'chaos/targets/storeClient.ts',
-  'chaos/targets/storeInUse/footprint.ts',
+  'chaos/cluster/targets/live/endpoints.ts',
+  'chaos/cluster/targets/storeClient.ts',
+  'chaos/cluster/targets/live/footprint.ts',
 ];
 
 /** Code without comments and the contents of strings, line numbers kept. */

@@ -12,7 +12,7 @@
 import { loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { RunningCluster } from '../chaos/targets/target';
+import type { RunningCluster } from '../chaos/cluster/targets/target';
 import { waitFor } from '../chaos/time/wait';
 import { anonymousBytes } from './memory/store';
 import { createObjects } from './server/creations';

@@ -9,8 +9,8 @@ import { randomBytes } from 'node:crypto';
 
 import { saveSnapshot } from '../chaos/rehearsal/rehearse';
 import { inParallel } from '../chaos/stage/writer';
-import { etcdProcess } from '../chaos/targets/etcdProcess';
-import { clientOf } from '../chaos/targets/storeClient';
+import { etcdProcess } from '../chaos/cluster/targets/processes/etcdProcess';
+import { clientOf } from '../chaos/cluster/targets/storeClient';
 import { op } from '../src/history';
 
 const objectBytes = { pods: 6_000, events: 600, secrets: 2_500, configmaps: 1_500, leases: 500 };

@@ -9,7 +9,7 @@
  */
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import type { RunningCluster } from '../chaos/targets/target';
+import type { RunningCluster } from '../chaos/cluster/targets/target';
 import { serverCases } from './server/cases';
 import { figuresOf, type Sample } from './server/figures';
 import type { Job } from './server/meter';

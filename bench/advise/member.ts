@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { storeClient } from '../../chaos';
-import { freePorts } from '../../chaos/targets/freePorts';
-import { programEnvironment } from '../../chaos/targets/programEnvironment';
+import { freePorts } from '../../chaos/cluster/targets/network/freePorts';
+import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { numberIn, scrapeOf } from '../../src/etcd/advice';
 import type { EtcdClient } from '../../src/etcd/client';
 import type { TxnOperation } from '../../src/history';

@@ -1,8 +1,8 @@
 /** A store under measurement: its processes, a client of its leader, and its memory use. */
 import { readFileSync } from 'node:fs';
-import type { RunningCluster } from '../../chaos/targets/target';
-import { etcdProcess } from '../../chaos/targets/etcdProcess';
-import { referenceProcess } from '../../chaos/targets/referenceProcess';
+import type { RunningCluster } from '../../chaos/cluster/targets/target';
+import { etcdProcess } from '../../chaos/cluster/targets/processes/etcdProcess';
+import { referenceProcess } from '../../chaos/cluster/targets/processes/referenceProcess';
 import { EtcdClient } from '../../src/etcd/client';
 
 export { inParallel } from '../../chaos/stage';

@@ -4,9 +4,9 @@
  * another build, with Node.js flags, or with environment variables.
  */
 import { readFileSync } from 'node:fs';
-import type { RunningCluster } from '../../chaos/targets/target';
-import { etcdProcess } from '../../chaos/targets/etcdProcess';
-import { referenceProcess } from '../../chaos/targets/referenceProcess';
+import type { RunningCluster } from '../../chaos/cluster/targets/target';
+import { etcdProcess } from '../../chaos/cluster/targets/processes/etcdProcess';
+import { referenceProcess } from '../../chaos/cluster/targets/processes/referenceProcess';
 
 /** CPU times in /proc/PID/stat are in clock ticks, whose rate is the same on all Linux systems. */
 const TICKS_PER_SECOND = 100;

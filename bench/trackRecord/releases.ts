@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 
-import { findOnPath } from '../../chaos/targets/etcdProcess';
+import { findOnPath } from '../../chaos/cluster/targets/processes/etcdProcess';
 import { compareVersions, releaseLineOf } from '../../reports/defects/upstreamIssue';
-import { programEnvironment } from '../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 
 export interface Release {
   readonly store: 'etcd' | 'kine';

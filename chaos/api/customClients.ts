@@ -10,7 +10,7 @@ import { ResponsiveTime } from '../time/clock';
 import { chaosDefaults } from '../runners/options';
 import { Undecided, type Stage } from '../stage';
 import { disablingCrash } from '../stage/liveness';
-import { memberAddressOf } from '../targets/customStore';
+import { memberAddressOf } from '../cluster/targets/customStore';
 import { pause, WaitTimeout, withTimeout } from '../time/wait';
 import { defineCheck, findingKinds, findingOf, findLostWrites } from '../../models';
 import {
@@ -29,8 +29,8 @@ import {
 } from '../../src/history';
 import { wrapClient, type WrappedMethods } from '../../src/history/wrapClient';
 import { Refused } from '../../src/property/methods';
-import type { Address } from '../targets/addresses';
-import { checkOptions } from '../targets/checkOptions';
+import type { Address } from '../cluster/targets/addresses';
+import { checkOptions } from '../cluster/targets/checkOptions';
 import { checkAgainstModel, metaOf, registered } from './customChecks';
 import { awaitProgress } from './evidence';
 import type { ClientsOptions, OwnWorkload, Turn } from './ownWorkload';

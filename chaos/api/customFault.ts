@@ -1,8 +1,8 @@
 /** User-defined faults. Only `name` and `inject` are required. */
-import { defineFault as fromParts, type Aim, type Fault } from '../faults/fault';
-import { healEverything } from '../faults/healing';
-import { capabilities, type Capability, type RunningCluster } from '../targets/target';
-import { checkOptions } from '../targets/checkOptions';
+import { defineFault as fromParts, type Aim, type Fault } from '../cluster/faults/fault';
+import { healEverything } from '../cluster/faults/healing';
+import { capabilities, type Capability, type RunningCluster } from '../cluster/targets/target';
+import { checkOptions } from '../cluster/targets/checkOptions';
 import { tryReadFile } from '../../src/base/runtime/systemFiles';
 import { noteFault, noteIdleFault } from './substance';
 

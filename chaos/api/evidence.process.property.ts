@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 
 import { models } from '../../src';
-import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
+import { fileGateSkipReason } from '../cluster/targets/fileCalls/fileGate';
 import {
   assertHolds,
   faults,

@@ -8,7 +8,7 @@ import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { Stage } from '../stage';
-import type { Capability } from '../targets/target';
+import type { Capability } from '../cluster/targets/target';
 import { tryListDirectory } from '../../src/base/runtime/systemFiles';
 import { inconclusive, overallVerdict, type CheckResult } from '../../reports';
 import { faultsOf, type TestedFault } from './testedFaults';

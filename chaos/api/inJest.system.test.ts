@@ -6,10 +6,10 @@ import { transformSync } from 'esbuild';
 
 import { codeBlocks } from '../../src/testing/codeBlocks';
 import { readPage } from '../../src/testing/manual';
-import { commandLine } from '../targets/processTable';
+import { commandLine } from '../cluster/targets/processes/processTable';
 import { waitFor } from '../time/wait';
 import { Project, ROOT } from './testing/project';
-import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
+import { fileGateSkipReason } from '../cluster/targets/fileCalls/fileGate';
 
 let project: Project;
 beforeEach(() => {

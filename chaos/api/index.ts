@@ -1,13 +1,17 @@
 /** `raft-crucible/chaos`: chaos tests in Jest, Vitest or `node:test`. See `withCluster.ts`. */
 
 export { faults } from './substance';
-export type { CorruptionOptions, FileCallOptions, MessageOptions } from '../faults/aimedFaults';
-export type { Aim, Fault } from '../faults/fault';
+export type {
+  CorruptionOptions,
+  FileCallOptions,
+  MessageOptions,
+} from '../cluster/faults/aimedFaults';
+export type { Aim, Fault } from '../cluster/faults/fault';
 export type { WriteOptions } from '../stage';
-export type { Capability, RunningCluster } from '../targets/target';
-export type { HelperOptions } from '../targets/customStore';
-export type { Address, MemberInfo } from '../targets/addresses';
-export type { MemberSetup } from '../targets/memberSetup';
+export type { Capability, RunningCluster } from '../cluster/targets/target';
+export type { HelperOptions } from '../cluster/targets/customStore';
+export type { Address, MemberInfo } from '../cluster/targets/addresses';
+export type { MemberSetup } from '../cluster/targets/memberSetup';
 export type { Workload } from '../workloads';
 export { Refused } from '../../src/property/methods';
 export { assertHolds, chaosMatchers } from './matcher';

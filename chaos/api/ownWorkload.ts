@@ -1,7 +1,7 @@
 /** How a user describes clients of any protocol. */
 import type { Model } from '../../models';
 import type { WrappedMethods } from '../../src/history/wrapClient';
-import type { Address } from '../targets/addresses';
+import type { Address } from '../cluster/targets/addresses';
 import type { Random } from '../time/random';
 
 export interface ClientsOptions {

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { loopDiskSkipReason } from '../targets/loopDisk';
-import { canIdentifySockets } from '../targets/socketTable';
+import { loopDiskSkipReason } from '../cluster/targets/processes/loopDisk';
+import { canIdentifySockets } from '../cluster/targets/network/socketTable';
 import { Project, ROOT } from './testing/project';
 
 const LOST = /\d+ of \d+ acknowledged writes were lost/;

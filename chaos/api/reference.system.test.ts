@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { assertHolds, faults, makeFault, withCluster, type TestCluster } from '.';
-import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
+import { fileGateSkipReason } from '../cluster/targets/fileCalls/fileGate';
 
 // This timeout is far longer than the tests need, because the machine may be busy.
 jest.setTimeout(600_000);

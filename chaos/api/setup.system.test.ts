@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { freePorts } from '../targets/freePorts';
-import { loopDiskSkipReason } from '../targets/loopDisk';
-import { canIdentifySockets } from '../targets/socketTable';
+import { freePorts } from '../cluster/targets/network/freePorts';
+import { loopDiskSkipReason } from '../cluster/targets/processes/loopDisk';
+import { canIdentifySockets } from '../cluster/targets/network/socketTable';
 import {
   faults,
   withCluster,

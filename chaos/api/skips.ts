@@ -11,7 +11,7 @@ import {
   unsupportedReason,
   type Capability,
   type Cluster,
-} from '../targets/target';
+} from '../cluster/targets/target';
 
 /** Thrown by `cluster.require()`, with which a test asks to be skipped. */
 export class RequestedSkip extends Error {}

@@ -10,8 +10,8 @@ import { kv } from '../../models';
 import { KIB } from '../../src/base/helpers/sizes';
 import { shortened } from '../../src/base/helpers/words';
 import { PAGE_BYTES } from '../../src/base/disk/changes';
-import type { Address } from '../targets/addresses';
-import { checkOptions } from '../targets/checkOptions';
+import type { Address } from '../cluster/targets/addresses';
+import { checkOptions } from '../cluster/targets/checkOptions';
 import type { Random } from '../time/random';
 import type { OwnWorkload } from './ownWorkload';
 

@@ -1,29 +1,29 @@
 /** Options that select the store under test, and the target built from them. */
 import { dirname, resolve } from 'node:path';
 
-import type { MemberInfo } from '../targets/addresses';
-import type { Cluster } from '../targets/target';
+import type { MemberInfo } from '../cluster/targets/addresses';
+import type { Cluster } from '../cluster/targets/target';
 import {
   clusterFileNamed,
   clusterFromFile,
   readClusterFile,
-} from '../targets/clusterFile/clusterFile';
-import { ContainerCluster } from '../targets/containerCluster';
-import { probedEndpoints } from '../targets/endpoints';
-import { etcdProcess } from '../targets/etcdProcess';
-import type { CustomApi, HelperOptions } from '../targets/customStore';
-import type { MemberCommand, MemberFiles } from '../targets/memberSetup';
-import { ProcessCluster } from '../targets/processCluster';
-import { referenceProcess } from '../targets/referenceProcess';
+} from '../cluster/targets/clusterFile/clusterFile';
+import { ContainerCluster } from '../cluster/targets/containers/containerCluster';
+import { probedEndpoints } from '../cluster/targets/live/endpoints';
+import { etcdProcess } from '../cluster/targets/processes/etcdProcess';
+import type { CustomApi, HelperOptions } from '../cluster/targets/customStore';
+import type { MemberCommand, MemberFiles } from '../cluster/targets/memberSetup';
+import { ProcessCluster } from '../cluster/targets/processes/processCluster';
+import { referenceProcess } from '../cluster/targets/processes/referenceProcess';
 import {
   layoutNames,
   layoutOf,
   processCount,
   setupSchema,
   type PortLayout,
-} from '../targets/setupSchema';
-import { withUsers, type UserAccess } from '../targets/users';
-import { checkOptions, type Schema } from '../targets/checkOptions';
+} from '../cluster/targets/setupSchema';
+import { withUsers, type UserAccess } from '../cluster/targets/users';
+import { checkOptions, type Schema } from '../cluster/targets/checkOptions';
 import {
   noteCredentials,
   noteInheritedCredentials,

@@ -6,8 +6,8 @@
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-import { faults as builtInFaults } from '../faults/faults';
-import type { Fault } from '../faults/fault';
+import { faults as builtInFaults } from '../cluster/faults/faults';
+import type { Fault } from '../cluster/faults/fault';
 import type { Stage } from '../stage';
 import { faultsOf } from './testedFaults';
 

@@ -4,10 +4,10 @@
  */
 import { inspect } from 'node:util';
 
-import type { MemberInfo } from '../targets/addresses';
+import type { MemberInfo } from '../cluster/targets/addresses';
 import { MEMORY_UNMEASURABLE_REASON } from '../checks/memory';
-import type { Fault } from '../faults/fault';
-import { healEverything, healLinks } from '../faults/healing';
+import type { Fault } from '../cluster/faults/fault';
+import { healEverything, healLinks } from '../cluster/faults/healing';
 import type { Random } from '../time/random';
 import type { MemoryOptions, Stage, WriteOptions } from '../stage';
 import {
@@ -18,14 +18,14 @@ import {
   type Member,
   type MemberState,
   type RunningCluster,
-} from '../targets/target';
+} from '../cluster/targets/target';
 import { workloads, type Workload } from '../workloads';
 import { requireEvidence } from '../../reports';
 import type { EtcdClient } from '../../src/etcd/client';
 import type { History, HistoryRecorder } from '../../src/history';
 import { BULK_KEY, checkBulkWrites } from './bulkWrites';
 import { assertHolds, registerSubject } from './matcher';
-import { checkOptions, type Schema } from '../targets/checkOptions';
+import { checkOptions, type Schema } from '../cluster/targets/checkOptions';
 import { CustomClients } from './customClients';
 import type { Struck } from './customFault';
 import type { ClientsOptions, OwnWorkload } from './ownWorkload';

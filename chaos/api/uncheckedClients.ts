@@ -1,5 +1,5 @@
 /** Checks the clients that a test started and never passed to `toHold`, however the test ended. */
-import { healEverything } from '../faults/healing';
+import { healEverything } from '../cluster/faults/healing';
 import { MemberCrash, Undecided, type Clients, type Stage } from '../stage';
 import { WaitTimeout, waitUntil } from '../time/wait';
 import { findingKinds } from '../../models';

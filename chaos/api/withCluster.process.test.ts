@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import * as fileGate from '../targets/fileCalls/fileGate';
-import { commandLine } from '../targets/processTable';
+import * as fileGate from '../cluster/targets/fileCalls/fileGate';
+import { commandLine } from '../cluster/targets/processes/processTable';
 import { ILLEGAL, register, type Model } from '../../models';
 import {
   faults,

@@ -18,10 +18,10 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { runTest, type Stage } from '../stage';
-import { TestMistake } from '../targets/target';
-import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
+import { TestMistake } from '../cluster/targets/target';
+import { forgetDirectory, rememberDirectory } from '../cluster/targets/processes/processRegistry';
 import { asError, describeCluster, withParagraphs, writeReport } from './failure';
-import { checkOptions, type Schema } from '../targets/checkOptions';
+import { checkOptions, type Schema } from '../cluster/targets/checkOptions';
 import {
   failUnlessFinished,
   takeOverJestTimeout,

@@ -11,16 +11,16 @@ import { join } from 'node:path';
 
 import { programOutput } from '../../src/base/runtime/runProgram';
 import type { Stage } from '../stage';
-import { TargetError, type UnexpectedExit } from '../targets/target';
-import { makeCertificates } from '../targets/certificates';
-import { describeExit } from '../targets/exitReason';
-import { freePorts } from '../targets/freePorts';
-import { MemberProcess } from '../targets/memberProcess';
-import { forgetDirectory, rememberDirectory } from '../targets/processRegistry';
-import { ROOTED_KEY } from '../targets/storeInUse/footprint';
+import { TargetError, type UnexpectedExit } from '../cluster/targets/target';
+import { makeCertificates } from '../cluster/targets/certificates';
+import { describeExit } from '../cluster/targets/logs/exitReason';
+import { freePorts } from '../cluster/targets/network/freePorts';
+import { MemberProcess } from '../cluster/targets/processes/memberProcess';
+import { forgetDirectory, rememberDirectory } from '../cluster/targets/processes/processRegistry';
+import { ROOTED_KEY } from '../cluster/targets/live/footprint';
 import { waitFor, WaitTimeout } from '../time/wait';
 import { ApiClient, type ApiAccess } from './apiClient';
-import { programEnvironment } from '../targets/programEnvironment';
+import { programEnvironment } from '../cluster/targets/processes/programEnvironment';
 
 /** Two servers, so that a write acknowledged by one can be read from the other. */
 const serverNames = ['a1', 'a2'];

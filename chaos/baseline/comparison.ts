@@ -19,7 +19,7 @@ import { collect } from '../run/collect';
 import type { Suite } from '../run/select';
 import { type Side, type Pair, otherSide } from '../run/sides';
 import { runTests, type Repeatable, type SessionOptions, type Tested } from '../run/test';
-import { withoutUsers } from '../targets/makeTarget';
+import { withoutUsers } from '../cluster/targets/makeTarget';
 import { OutOfTime } from '../time/errors';
 import { blameBaseline, type OpenedBuild } from './openBuild';
 import { rerunner, type Rerun } from './reruns';

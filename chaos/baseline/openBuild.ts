@@ -9,7 +9,7 @@ import type { ProfileName } from '../workloads/profile';
 import { runTest, type MakeCluster } from '../stage';
 import { Ground } from '../plans/run/ground';
 import { survey, type Survey } from '../plans/draw/survey';
-import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
+import { makeTarget, withoutUsers, type TargetChoice } from '../cluster/targets/makeTarget';
 
 export interface OpenedBuild extends Survey {
   readonly report: TargetReport;

@@ -10,7 +10,7 @@ import { forEachPart, Recorder } from '../record/recorder';
 import { mergedRuns } from '../record/recordFile';
 import { resultsOfRecords, type RecordResults } from '../record/results';
 import { buildOf, type Build } from '../run/build';
-import { makeTarget, type TargetChoice } from '../targets/makeTarget';
+import { makeTarget, type TargetChoice } from '../cluster/targets/makeTarget';
 import { clustersOf, validateFully, type Validated } from '../validate/validate';
 import { thisMachine } from '../time/machine';
 import { blameBaseline, type BuildOptions } from './openBuild';

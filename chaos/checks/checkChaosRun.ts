@@ -17,11 +17,11 @@ import {
   markOutageSymptoms,
 } from './recovery';
 import { checkRejections } from './rejected';
-import { missingCapabilities, type Fault } from '../faults/fault';
-import type { NemesisResult } from '../faults/nemesis';
+import { missingCapabilities, type Fault } from '../cluster/faults/fault';
+import type { NemesisResult } from '../cluster/faults/nemesis';
 import type { FinalPhaseResult } from './readBack/finalPhase';
 import { chaosDefaults, type ChaosOptions } from '../runners/options';
-import type { Cluster, UnexpectedExit } from '../targets/target';
+import type { Cluster, UnexpectedExit } from '../cluster/targets/target';
 import { ruleCheckResults } from './rules';
 
 /** Data collected while the cluster ran. It is checked after the cluster has stopped. */

@@ -10,8 +10,8 @@ import {
 } from '../../models';
 import { reasonPatternsOf } from '../../reports/defects/upstream';
 import { withoutSecrets } from '../../src/base/runtime/secrets';
-import type { RunningCluster, UnexpectedExit } from '../targets/target';
-import { lastLine, panicOf, SURVIVAL } from '../targets/exitReason';
+import type { RunningCluster, UnexpectedExit } from '../cluster/targets/target';
+import { lastLine, panicOf, SURVIVAL } from '../cluster/targets/logs/exitReason';
 
 /** Returns the unexpected exits of a cluster, followed by the panics that members survived. */
 export function crashesIn(cluster: RunningCluster): readonly UnexpectedExit[] {

@@ -6,8 +6,8 @@
  */
 import { defineCheck, findingOf } from '../../models';
 import { failed, inconclusive, passed, type CheckResult } from '../../reports';
-import { clientOf } from '../targets/storeClient';
-import type { RunningCluster } from '../targets/target';
+import { clientOf } from '../cluster/targets/storeClient';
+import type { RunningCluster } from '../cluster/targets/target';
 
 export interface MemberListEntry {
   readonly peerUrl: string;

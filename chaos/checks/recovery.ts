@@ -11,9 +11,9 @@ import {
   skipped,
   type CheckResult,
 } from '../../reports';
-import type { NemesisResult } from '../faults/nemesis';
-import type { RunningCluster, UnexpectedExit } from '../targets/target';
-import { crashExcerpt } from '../targets/exitReason';
+import type { NemesisResult } from '../cluster/faults/nemesis';
+import type { RunningCluster, UnexpectedExit } from '../cluster/targets/target';
+import { crashExcerpt } from '../cluster/targets/logs/exitReason';
 import { crashFinding, crashOf } from './crash';
 import type { FinalPhaseResult, MemberFinalState } from './readBack/finalPhase';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { diagnose } from '../../reports';
 import { op } from '../../src/history';
 import { runChaos } from '../runners/underFaults';
-import { endpoints } from '../targets/endpoints';
+import { endpoints } from '../cluster/targets/live/endpoints';
 import { FaultyStore } from '../testing/faultyStores/faultyStore';
 import { watchDefects } from '../testing/faultyStores/watchDefects';
 import { txnWorkload } from '../workloads';

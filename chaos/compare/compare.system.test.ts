@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { MakeCluster } from '../stage';
-import { makeTarget } from '../targets/makeTarget';
+import { makeTarget } from '../cluster/targets/makeTarget';
 import { quickTimings } from '../testing';
 import { compareStores } from './compare';
 import { loads } from './loads';

@@ -3,7 +3,7 @@ import type { WatchResponse } from '../../src/api';
 import { KIB, MIB } from '../../src/base/helpers/sizes';
 import type { EtcdClient, WatchInit } from '../../src/etcd/client';
 import type { Stage } from '../stage';
-import { storeClient } from '../targets/storeClient';
+import { storeClient } from '../cluster/targets/storeClient';
 import { Background } from '../stage/background';
 
 export interface ComparisonLoad {

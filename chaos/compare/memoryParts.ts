@@ -9,7 +9,7 @@ import {
 } from '../../src/etcd/advice';
 import { metricsUrl } from '../../src/etcd/client';
 import { scrapeMetrics } from '../stage/gauges/scrapeMetrics';
-import type { RunningCluster } from '../targets/target';
+import type { RunningCluster } from '../cluster/targets/target';
 
 /** Bytes per memory component, averaged over the members. */
 export type PartSizes = Readonly<Record<keyof MemoryParts, number>>;

@@ -8,9 +8,9 @@ import type { OpenedBuild } from '../baseline/openBuild';
 import { crashesIn, crashFinding, crashOf, crashSignature } from '../checks/crash';
 import type { Plan } from '../plans/format/plan';
 import type { MakeCluster, ProvenFinding } from '../stage';
-import { crashExcerpt } from '../targets/exitReason';
-import type { TargetChoice } from '../targets/makeTarget';
-import type { RunningCluster } from '../targets/target';
+import { crashExcerpt } from '../cluster/targets/logs/exitReason';
+import type { TargetChoice } from '../cluster/targets/makeTarget';
+import type { RunningCluster } from '../cluster/targets/target';
 import type { Validated } from '../validate/validate';
 
 /** What was observed, by field. A field that is absent was not set. */

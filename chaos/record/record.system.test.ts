@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildOf } from '../run/build';
-import { fileGateSkipReason } from '../targets/fileCalls/fileGate';
+import { fileGateSkipReason } from '../cluster/targets/fileCalls/fileGate';
 import { describeWithEtcd } from '../testing';
 import { thisMachine } from '../time/machine';
 import { compareRecords } from './compareRecords';

@@ -4,7 +4,7 @@
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 
-import { TargetError } from '../targets/target';
+import { TargetError } from '../cluster/targets/target';
 
 const MAGIC = 0xed0cdaed;
 const FORMAT_VERSION = 2;

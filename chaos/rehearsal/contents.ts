@@ -10,7 +10,7 @@ import { KVService } from '../../src/api';
 import { counted } from '../../src/base/helpers/words';
 import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../src/etcd/client';
 import type { RequestOutcome } from '../../src/etcd/client/outcome';
-import { TargetError } from '../targets/target';
+import { TargetError } from '../cluster/targets/target';
 import { waitFor, WaitTimeout } from '../time/wait';
 
 /** Keys in the first range page. Later pages are larger: some versions scan all keys per page. */

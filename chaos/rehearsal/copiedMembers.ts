@@ -10,12 +10,15 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { fetchMetrics } from '../../src/etcd/client';
-import { etcdFlags } from '../targets/clusterStart';
-import { MemberProbe } from '../targets/memberProbe';
-import { MemberProcess } from '../targets/memberProcess';
-import { flagsOf } from '../targets/memberSetup';
-import { RunningProcessCluster, type PlacedProcess } from '../targets/runningProcessCluster';
-import { writeCertificates, type ClusterTlsFiles } from '../targets/tlsFiles';
+import { etcdFlags } from '../cluster/targets/clusterStart';
+import { MemberProbe } from '../cluster/targets/memberProbe';
+import { MemberProcess } from '../cluster/targets/processes/memberProcess';
+import { flagsOf } from '../cluster/targets/memberSetup';
+import {
+  RunningProcessCluster,
+  type PlacedProcess,
+} from '../cluster/targets/processes/runningProcessCluster';
+import { writeCertificates, type ClusterTlsFiles } from '../cluster/targets/tlsFiles';
 import { WaitTimeout, waitUntil } from '../time/wait';
 import type { DataCopy } from './dataCopy';
 import type { RecordedMember } from './records';

@@ -4,8 +4,8 @@ import { constants, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { bytesText } from '../../src/etcd/advice';
-import { TargetError } from '../targets/target';
-import { VarintReader } from '../targets/messages/frames';
+import { TargetError } from '../cluster/targets/target';
+import { VarintReader } from '../cluster/targets/messages/frames';
 import { readMetadata, type RecordedMember, type EtcdMetadata } from './records';
 
 export interface DataCopy {

@@ -1,16 +1,16 @@
 /** Plans an upgrade rehearsal and collects its warnings before any member is started. */
 import { isBefore } from '../../src/etcd/advice';
-import { TargetError } from '../targets/target';
+import { TargetError } from '../cluster/targets/target';
 import {
   numbersOf,
   versionOf,
   type VersionedBinary,
   type VersionPair,
-} from '../targets/binaryVersions';
-import { findOnPath, versionsOf } from '../targets/etcdProcess';
+} from '../cluster/targets/processes/binaryVersions';
+import { findOnPath, versionsOf } from '../cluster/targets/processes/etcdProcess';
 import type { DataCopy } from './dataCopy';
 import { readMetadata, type EtcdMetadata } from './records';
-import { restoreToolFor } from './restore';
+import { restoreToolFor } from '../cluster/restore';
 import { checkSnapshot } from './snapshotFile';
 import { warningsFor, type RehearsalWarning } from './warnings';
 

@@ -3,12 +3,12 @@ import { closeSync, mkdirSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { counted } from '../../src/base/helpers/words';
-import { clientOf } from '../targets/storeClient';
-import { TargetError, type RunningCluster } from '../targets/target';
-import { etcdProcess } from '../targets/etcdProcess';
+import { clientOf } from '../cluster/targets/storeClient';
+import { TargetError, type RunningCluster } from '../cluster/targets/target';
+import { etcdProcess } from '../cluster/targets/processes/etcdProcess';
 import { restoreFailure } from './startFailure';
 import { planFor, type PlannedUpgrade, type RehearsalPlan } from './plan';
-import { restore } from './restore';
+import { restore } from '../cluster/restore';
 import {
   quotaFor,
   READY_LIMIT_MS,

@@ -7,14 +7,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 
-import { TargetError } from '../targets/target';
-import { nodeArgs } from '../targets/reaper';
+import { TargetError } from '../cluster/targets/target';
+import { nodeArgs } from '../cluster/targets/processes/reaper';
 import { copyData, type DataCopy } from './dataCopy';
 import { planForData, planUpgrades, type RehearsalPlan } from './plan';
 import type { RehearseOptions } from './rehearse';
 import { NAMESPACE_PATH, unshareCommand } from './sealedNetwork';
 import type { RehearsalStep } from './upgradeMembers';
-import { programEnvironment } from '../targets/programEnvironment';
+import { programEnvironment } from '../cluster/targets/processes/programEnvironment';
 
 export interface RehearseDataOptions extends Omit<RehearseOptions, 'snapshot' | 'etcdutl'> {
   /** Data directories of some or all members of one cluster. */

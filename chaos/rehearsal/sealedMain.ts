@@ -5,8 +5,8 @@
 import { rmSync } from 'node:fs';
 
 import { counted } from '../../src/base/helpers/words';
-import { TargetError } from '../targets/target';
-import { versionsOfUnits } from '../targets/runningVersions';
+import { TargetError } from '../cluster/targets/target';
+import { versionsOfUnits } from '../cluster/targets/runningVersions';
 import { CopiedMembers } from './copiedMembers';
 import type { SealedMessage, SealedWork } from './rehearseData';
 import { StartError } from './startFailure';

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 
 import { bareHost } from '../../src/base/helpers/hosts';
 import { runProgramSync } from '../../src/base/runtime/runProgram';
-import { TargetError } from '../targets/target';
+import { TargetError } from '../cluster/targets/target';
 
 /** PATH inside the isolated namespace. It adds sbin, where `ip` is, for non-root users. */
 export const NAMESPACE_PATH = `${process.env['PATH']}:/usr/sbin:/sbin`;

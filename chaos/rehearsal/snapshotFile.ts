@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 
-import { TargetError } from '../targets/target';
+import { TargetError } from '../cluster/targets/target';
 import { BoltFile } from './boltFile';
 
 const CHECKSUM_BYTES = 32;

@@ -1,11 +1,11 @@
 /** Detects and describes members that fail to restart during an upgrade rehearsal. */
 import { statSync } from 'node:fs';
 import { noteInheritedCredentials, withoutSecrets } from '../../src/base/runtime/secrets';
-import { unmaskedTail } from '../targets/logFiles';
+import { unmaskedTail } from '../cluster/targets/logs/logFiles';
 
-import { untilAllFollowOneLeader } from '../faults/fault';
-import { TargetError, type RunningCluster, type UnexpectedExit } from '../targets/target';
-import { exitReason } from '../targets/exitReason';
+import { untilAllFollowOneLeader } from '../cluster/faults/fault';
+import { TargetError, type RunningCluster, type UnexpectedExit } from '../cluster/targets/target';
+import { exitReason } from '../cluster/targets/logs/exitReason';
 import { waitFor, WaitTimeout } from '../time/wait';
 
 const LINES_FIRST = 2;

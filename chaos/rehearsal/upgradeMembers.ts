@@ -3,8 +3,8 @@ import { statSync } from 'node:fs';
 
 import type { EtcdClient } from '../../src/etcd/client';
 import { SteadyWriter } from '../workloads/clients/steadyWriter';
-import { clientOf } from '../targets/storeClient';
-import type { MemberVersions, RunningCluster } from '../targets/target';
+import { clientOf } from '../cluster/targets/storeClient';
+import type { MemberVersions, RunningCluster } from '../cluster/targets/target';
 import {
   contentsOf,
   differences,

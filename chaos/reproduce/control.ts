@@ -4,12 +4,12 @@ import { dirname, join, resolve } from 'node:path';
 import type { Script } from '../../reports/result/runReport';
 import { shellWord } from '../../src/base/helpers/shell';
 import { packageDirectory } from '../../src/base/runtime/packageDirectory';
-import { readClusterFile } from '../targets/clusterFile/clusterFile';
-import { quotedAfter } from '../targets/clusterFile/shellQuoting';
-import { scriptTextOf } from '../targets/clusterFile/template';
-import { findBinary } from '../targets/etcdProcess';
-import type { TargetChoice } from '../targets/makeTarget';
-import type { Environment } from '../targets/programEnvironment';
+import { readClusterFile } from '../cluster/targets/clusterFile/clusterFile';
+import { quotedAfter } from '../cluster/targets/clusterFile/shellQuoting';
+import { scriptTextOf } from '../cluster/targets/clusterFile/template';
+import { findBinary } from '../cluster/targets/processes/etcdProcess';
+import type { TargetChoice } from '../cluster/targets/makeTarget';
+import type { Environment } from '../cluster/targets/processes/programEnvironment';
 import { commandVariable, fileVariable } from './programs';
 
 export interface Builds {

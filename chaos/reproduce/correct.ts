@@ -9,7 +9,7 @@ import {
   type PutOutput,
   type RangeOutput,
 } from '../../src/history';
-import type { Message } from './transcript';
+import type { Message } from '../cluster/transcript';
 
 export type Correct =
   /** The offending request is rejected, with one of these texts in the error. */

@@ -1,7 +1,7 @@
 /** Writes requests for keys and leases as commands of etcdctl, for stores without a gateway. */
 import type { Compare, RequestOp, TxnRequest, WatchRequest } from '../../src/api';
 import { plainMessage } from '../../src/etcd/client';
-import type { Message } from './transcript';
+import type { Message } from '../cluster/transcript';
 
 export class NotExpressible extends Error {}
 

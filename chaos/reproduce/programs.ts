@@ -2,9 +2,12 @@
 import { basename } from 'node:path';
 
 import { withoutSecrets } from '../../src/base/runtime/secrets';
-import { quotedAfter } from '../targets/clusterFile/shellQuoting';
-import { isStoreVariable, withoutNamedVariables } from '../targets/programEnvironment';
-import type { FileTemplate, Program, RecordedCompanion, Template } from './transcript';
+import { quotedAfter } from '../cluster/targets/clusterFile/shellQuoting';
+import {
+  isStoreVariable,
+  withoutNamedVariables,
+} from '../cluster/targets/processes/programEnvironment';
+import type { FileTemplate, Program, RecordedCompanion, Template } from '../cluster/transcript';
 import { identifier, isReserved, type Variables } from './variables';
 
 const BINARY = '"$BINARY"';

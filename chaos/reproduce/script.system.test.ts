@@ -9,7 +9,7 @@ import { AuthService } from '../../src/api';
 import { op } from '../../src/history';
 import { Stage } from '../stage';
 import { Listener } from '../suite/watches/listener';
-import { makeTarget, type TargetChoice } from '../targets/makeTarget';
+import { makeTarget, type TargetChoice } from '../cluster/targets/makeTarget';
 import { launchOf, type Launch } from './control';
 import { correctEvents, correctOutput } from './correct';
 import { etcdctlWords, NotExpressible } from './etcdctl';

@@ -15,7 +15,10 @@ import type { MemberAddResponse, StatusResponse } from '../../src/api';
 import { shellWord } from '../../src/base/helpers/shell';
 import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { withoutSecrets } from '../../src/base/runtime/secrets';
-import { storeVariables, withoutNamedVariables } from '../targets/programEnvironment';
+import {
+  storeVariables,
+  withoutNamedVariables,
+} from '../cluster/targets/processes/programEnvironment';
 import { etcdctlWords, leaseWord, NotExpressible } from './etcdctl';
 import { gatewayPath, gatewayValue } from '../../src/etcd/client/gateway';
 import { binaryOf, companionLines, configureLine, programWords } from './programs';
@@ -29,7 +32,7 @@ import {
   type ScriptStep,
   type StreamWrite,
 } from './steps';
-import type { Message, Program, Transcript } from './transcript';
+import type { Message, Program, Transcript } from '../cluster/transcript';
 import { identifier, namesMembers, scriptInputs, Variables } from './variables';
 import { comment, comparedFields, expectationOf, verdictLines } from './verdict';
 

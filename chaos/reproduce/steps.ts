@@ -8,7 +8,7 @@ import { groupBy } from '../../src/base/helpers/lists';
 import { isUnsupported, type Failure } from '../../src/etcd/client';
 import type { Correct } from './correct';
 import { gatewayValue } from '../../src/etcd/client/gateway';
-import type { Message, RecordedAction, RecordedCall, Transcript } from './transcript';
+import type { Message, RecordedAction, RecordedCall, Transcript } from '../cluster/transcript';
 
 /** What showed a defect. Times are those of `performance`. */
 export interface Offence {

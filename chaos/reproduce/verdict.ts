@@ -14,7 +14,7 @@ import type { Correct } from './correct';
 import { NotExpressible } from './etcdctl';
 import { gatewayValue } from '../../src/etcd/client/gateway';
 import { isServed, isUnanswered, type Exchange } from './steps';
-import type { Message } from './transcript';
+import type { Message } from '../cluster/transcript';
 import type { Variables } from './variables';
 
 export interface VerdictOptions {

@@ -2,7 +2,7 @@
 import type { CheckResult } from '../../reports';
 import { API_SERVER_TEST_NAME, apiServerTest } from '../apiserver/apiServerTest';
 import { openBuild } from '../baseline/openBuild';
-import { faultsFor } from '../faults/faults';
+import { faultsFor } from '../cluster/faults/faults';
 import type { RecordedBuild } from '../record/recorder';
 import type { ChaosOptions, ChaosResult } from '../runners/options';
 import { runScenario, type ScenarioOptions, type ScenarioRun } from '../runners/runScenario';
@@ -13,7 +13,7 @@ import { Workers } from '../runners/workers';
 import type { Slot } from '../time/schedule/job';
 import { checkRequests, type RequestsOptions } from '../searches/requests/requests';
 import { hasTag, type MakeCluster } from '../stage';
-import { makeTarget, withoutUsers, type TargetChoice } from '../targets/makeTarget';
+import { makeTarget, withoutUsers, type TargetChoice } from '../cluster/targets/makeTarget';
 import { clustersOf, validateFully, type ValidateOptions } from '../validate/validate';
 import { workloads } from '../workloads';
 

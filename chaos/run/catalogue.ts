@@ -1,6 +1,6 @@
 /** Every test that `verify` and `chaos` can run, with its name and its usual amount of work. */
 import { API_SERVER_TEST_NAME } from '../apiserver/apiServerTest';
-import { faults } from '../faults/faults';
+import { faults } from '../cluster/faults/faults';
 import { chaosDefaults, OPERATIONS_MIN } from '../runners/options';
 import { profiles, type ProfileName } from '../workloads/profile';
 import { scenarioOf, type Scenario } from '../runners/scenario';

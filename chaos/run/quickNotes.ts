@@ -6,7 +6,7 @@ import { needsMinutes } from '../runners/situation';
 import { RANDOM_SEQUENCES } from '../searches/requests/part';
 import { hasTag, isInProfile } from '../stage';
 import { situations } from '../suite';
-import type { TargetChoice } from '../targets/makeTarget';
+import type { TargetChoice } from '../cluster/targets/makeTarget';
 import { quickWork, usualWork } from './catalogue';
 import { describeWork } from './kinds/workloads';
 import type { Tested } from './test';

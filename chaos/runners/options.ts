@@ -1,7 +1,7 @@
 /** Options and result of a chaos run. */
 import type { FaultKind, NamedHistory, CheckResult, Series, TargetReport } from '../../reports';
-import type { Fault } from '../faults/fault';
-import type { Cluster } from '../targets/target';
+import type { Fault } from '../cluster/faults/fault';
+import type { Cluster } from '../cluster/targets/target';
 import { HEAL_LIMIT_MS } from '../time/service';
 import type { Workload } from '../workloads';
 

@@ -14,7 +14,7 @@ import {
   type Stage,
 } from '../stage';
 import { memoryCap, REFERENCE_BYTES_MAX } from '../stage/memory';
-import { TargetError, type Cluster } from '../targets/target';
+import { TargetError, type Cluster } from '../cluster/targets/target';
 import type { LongTest, Scenario } from './scenario';
 import { MIB } from '../../src/base/helpers/sizes';
 

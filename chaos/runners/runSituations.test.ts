@@ -11,7 +11,7 @@ import { Unsupported } from '../stage/errors';
 import type { TestVerdict } from '../stage/verdict';
 import { hangInScript } from '../stage/hangs';
 import { stubCluster, stubStatus } from '../stage/testing';
-import type { Cluster, UnexpectedExit } from '../targets/target';
+import type { Cluster, UnexpectedExit } from '../cluster/targets/target';
 import { pause } from '../time/wait';
 import { Scheduler } from '../time/schedule/scheduler';
 import { runSituations } from '../run/testing/parts';

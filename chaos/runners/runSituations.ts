@@ -15,7 +15,7 @@ import { Random } from '../time/random';
 import type { Budget, Job, Slot } from '../time/schedule/job';
 import type { Scheduler } from '../time/schedule/scheduler';
 import { clusterOptionsOf, hasTag, type RunTestOptions } from '../stage';
-import { unsupportedReason, type Cluster } from '../targets/target';
+import { unsupportedReason, type Cluster } from '../cluster/targets/target';
 import { checkOf, needsMinutes, type Situation } from './situation';
 import {
   hasFailed,

@@ -28,8 +28,8 @@ import {
   type TestVerdict,
 } from '../stage';
 import { withSnapshotProof } from '../stage/gauges/snapshotLog';
-import type { Cluster } from '../targets/target';
-import type { TargetOptions } from '../targets/makeTarget';
+import type { Cluster } from '../cluster/targets/target';
+import type { TargetOptions } from '../cluster/targets/makeTarget';
 import { unlessAborted } from '../time/wait';
 import { limitsOf, offeredFlags, respelled } from '../plans/format/flags';
 import {

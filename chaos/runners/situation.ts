@@ -3,7 +3,7 @@ import { defineCheck, type Check, type CheckDefinition, type Trigger } from '../
 import { findingKinds } from '../../models/findingKinds';
 import type { EarlierDefects } from '../plans/triage/earlier';
 import type { ClusterTest, FailVerdict, TestVerdict } from '../stage';
-import type { Cluster } from '../targets/target';
+import type { Cluster } from '../cluster/targets/target';
 
 /** How a test's failure is reported, unless its `violation` gives another kind or title. */
 export interface FailureMeaning extends Pick<

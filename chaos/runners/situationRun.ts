@@ -29,9 +29,9 @@ import {
   type Stage,
 } from '../stage';
 import { hangInScript } from '../stage/hangs';
-import type { UnexpectedExit } from '../targets/target';
-import { crashExcerpt, hasLostPort, panicOf } from '../targets/exitReason';
-import { unmaskedTail } from '../targets/logFiles';
+import type { UnexpectedExit } from '../cluster/targets/target';
+import { crashExcerpt, hasLostPort, panicOf } from '../cluster/targets/logs/exitReason';
+import { unmaskedTail } from '../cluster/targets/logs/logFiles';
 import { pause } from '../time/wait';
 import { checkOf, signatureOf, type Situation } from './situation';
 

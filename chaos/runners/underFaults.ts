@@ -6,8 +6,8 @@ import { asInconclusive, groupDigits, skipped, type CheckResult } from '../../re
 import { listed } from '../../src/base/helpers/words';
 import { trustsProgress } from '../../src/etcd/kubernetes';
 import { skippedFaults } from '../checks/checkChaosRun';
-import { missingCapabilities, type Fault } from '../faults/fault';
-import type { NemesisPlanOptions } from '../faults/nemesis';
+import { missingCapabilities, type Fault } from '../cluster/faults/fault';
+import type { NemesisPlanOptions } from '../cluster/faults/nemesis';
 import type { ChaosOptions, ChaosProgress, ChaosResult } from './options';
 import {
   notRunResult,
@@ -18,7 +18,7 @@ import {
   type RunTestOptions,
   type Stage,
 } from '../stage';
-import { TargetError, type Cluster } from '../targets/target';
+import { TargetError, type Cluster } from '../cluster/targets/target';
 import { pause } from '../time/wait';
 import { Quota } from '../workloads/clients/quota';
 import { Supervision } from './supervision';

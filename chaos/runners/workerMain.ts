@@ -11,7 +11,7 @@ import { mayGoPast, observe } from '../plans/triage/replay';
 import { holdOthersWith } from '../time/quiet';
 import { scriptInputs } from '../reproduce/variables';
 import { OutOfTime } from '../stage';
-import { makeTarget } from '../targets/makeTarget';
+import { makeTarget } from '../cluster/targets/makeTarget';
 import { runSituation } from './situationRun';
 import type { FromWorker, HoldMessage, Outcomes, StartMessage, Tasks, ToWorker } from './workers';
 

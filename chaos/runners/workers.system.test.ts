@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { situations } from '../suite';
-import { childrenOf, commandLine } from '../targets/processTable';
+import { childrenOf, commandLine } from '../cluster/targets/processes/processTable';
 import { Workers } from './workers';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-workers-'));

@@ -19,8 +19,8 @@ import type { RunCase } from '../plans/triage/options';
 import { alone } from '../time/quiet';
 import { scriptInputs } from '../reproduce/variables';
 import { noVerdict, OutOfTime, type RunTestOptions } from '../stage';
-import { withoutUsers, type TargetChoice } from '../targets/makeTarget';
-import { nodeArgs } from '../targets/reaper';
+import { withoutUsers, type TargetChoice } from '../cluster/targets/makeTarget';
+import { nodeArgs } from '../cluster/targets/processes/reaper';
 import type { runSituation, SituationRun } from './situationRun';
 import type { Familiar } from '../plans/triage/replay';
 

@@ -28,7 +28,7 @@ import type { SearchContext } from '../plans/triage/earlier';
 import { scenarioOf, type LongTest, type Scenario } from '../runners/scenario';
 import { needsThreeMembers } from '../runners/situation';
 import { stopReasonOf, Unsupported, type Stage, type ProvenFinding } from '../stage';
-import type { Cluster } from '../targets/target';
+import type { Cluster } from '../cluster/targets/target';
 
 export interface SweepOptions {
   readonly name: SweepName;

@@ -1,7 +1,12 @@
 /** Records what a test script does to members and watch streams, for the test's trace. */
 import type { PrecedingFault } from '../../models/check';
 import type { WatchStream } from '../../src/etcd/client';
-import type { Companions, MemberDisk, MemberVersions, RunningCluster } from '../targets/target';
+import type {
+  Companions,
+  MemberDisk,
+  MemberVersions,
+  RunningCluster,
+} from '../cluster/targets/target';
 import type { TraceStep } from './trace';
 
 type Log = (text: string, action: NonNullable<TraceStep['action']>) => void;

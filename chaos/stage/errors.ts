@@ -1,5 +1,5 @@
 /** Errors that end a test script before it has a verdict. */
-import type { Capability } from '../targets/target';
+import type { Capability } from '../cluster/targets/target';
 
 /** The target or the store lacks something that the test needs: the test is skipped. */
 export class Unsupported extends Error {

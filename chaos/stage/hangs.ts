@@ -5,7 +5,7 @@
 import { findingKinds } from '../../models';
 import type { EtcdClient, RequestOptions, RequestOutcome } from '../../src/etcd/client';
 import { waitForService } from '../time/service';
-import type { RunningCluster } from '../targets/target';
+import type { RunningCluster } from '../cluster/targets/target';
 import { untilAborted } from '../time/wait';
 import { hasResponse, type Session } from './session';
 import { violation, type FailVerdict } from './verdict';

@@ -3,7 +3,7 @@
  * no requests for the rest of the run.
  */
 import { MachineBusy, ResponsiveTime } from '../time/clock';
-import type { RunningCluster, UnexpectedExit } from '../targets/target';
+import type { RunningCluster, UnexpectedExit } from '../cluster/targets/target';
 
 const POLL_MS = 250;
 

@@ -9,8 +9,8 @@ import { describeInternalError, isInternalError } from '../../src/base/helpers/i
 import type { ChaosResult } from '../runners/options';
 import { OutOfTime } from '../time/errors';
 import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../workloads/profile';
-import { isNotCapable, unsupportedReason, type Cluster } from '../targets/target';
-import type { TargetOptions } from '../targets/makeTarget';
+import { isNotCapable, unsupportedReason, type Cluster } from '../cluster/targets/target';
+import type { TargetOptions } from '../cluster/targets/makeTarget';
 import { withGracePeriod } from '../time/wait';
 import { Unsupported } from './errors';
 import type { StageOptions } from './session';

@@ -3,7 +3,7 @@ import { defineCheck, findingKinds, findingOf } from '../../models';
 import { failed, passed, type CheckResult } from '../../reports';
 import { compareMembers } from '../checks/readBack/memberComparison';
 import { differingKeys } from '../checks/readBack/memberDifference';
-import { wholeStoreScope } from '../targets/storeScope';
+import { wholeStoreScope } from '../cluster/targets/storeScope';
 import { Undecided } from '../time/errors';
 import type { Session } from './session';
 

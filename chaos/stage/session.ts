@@ -12,17 +12,17 @@ import type {
 } from '../../src/etcd/client';
 import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from '../checks/crash';
-import { untilAllFollowOneLeader } from '../faults/fault';
+import { untilAllFollowOneLeader } from '../cluster/faults/fault';
 import { chaosDefaults } from '../runners/options';
 import { Undecided } from '../time/errors';
 import { Random } from '../time/random';
-import { clientOf } from '../targets/storeClient';
+import { clientOf } from '../cluster/targets/storeClient';
 import {
   unsupportedReason,
   type Capability,
   type Cluster,
   type RunningCluster,
-} from '../targets/target';
+} from '../cluster/targets/target';
 import { pause, pollUntil, withGracePeriod, waitFor } from '../time/wait';
 import { loggedCluster, scriptedFaults, precedingFault, type ScriptedFault } from './actions';
 import { MemberCrash, Unsupported } from './errors';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 
 import type { PropertyResult } from '../../reports';
 import { readHistory } from '../../src/history';
-import { faults } from '../faults/faults';
-import { makeTarget } from '../targets/makeTarget';
+import { faults } from '../cluster/faults/faults';
+import { makeTarget } from '../cluster/targets/makeTarget';
 import { Stage, Unsupported } from '.';
 
 jest.setTimeout(240_000);

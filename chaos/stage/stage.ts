@@ -17,11 +17,11 @@ import type { FaultRecord, HistoryMeta, HistoryRecorder } from '../../src/histor
 import { crashesIn } from '../checks/crash';
 import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
 import { ruleCheckResult } from '../checks/ruleCheckResult';
-import type { Fault } from '../faults/fault';
+import type { Fault } from '../cluster/faults/fault';
 import type { ChaosResult } from '../runners/options';
 import { scriptOf } from '../reproduce/script';
-import type { Cluster, RunningCluster, UnexpectedExit } from '../targets/target';
-import { describeExit } from '../targets/exitReason';
+import type { Cluster, RunningCluster, UnexpectedExit } from '../cluster/targets/target';
+import { describeExit } from '../cluster/targets/logs/exitReason';
 import { waitFor } from '../time/wait';
 import { workloadNames, workloads, type Workload } from '../workloads';
 import { Absences } from './absences';

@@ -3,17 +3,22 @@
  * (`atRandom`). Even if the callback throws, the fault is healed or listed in `notHealed`.
  */
 import type { FaultKind } from '../../reports';
-import { resolveAim } from '../faults/aim';
-import { defineFault, type Fault } from '../faults/fault';
-import { Injector } from '../faults/injector';
+import { resolveAim } from '../cluster/faults/aim';
+import { defineFault, type Fault } from '../cluster/faults/fault';
+import { Injector } from '../cluster/faults/injector';
 import {
   planNemesis,
   runNemesis,
   type NemesisOptions,
   type NemesisPlanOptions,
-} from '../faults/nemesis';
-import { interleave, planUpgrade, remainingSteps, UPGRADE_STEP_MS } from '../faults/upgrade';
-import { isNotCapable, TestMistake, type RunningCluster } from '../targets/target';
+} from '../cluster/faults/nemesis';
+import {
+  interleave,
+  planUpgrade,
+  remainingSteps,
+  UPGRADE_STEP_MS,
+} from '../cluster/faults/upgrade';
+import { isNotCapable, TestMistake, type RunningCluster } from '../cluster/targets/target';
 import { Unsupported } from './errors';
 import type { Session } from './session';
 

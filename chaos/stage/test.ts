@@ -2,8 +2,8 @@
 import type { DiskModel } from '../../src/base/disk/crashState';
 import type { ProfileName } from '../workloads/profile';
 import type { Turn } from '../time/schedule/job';
-import type { Capability, Cluster } from '../targets/target';
-import type { TargetChoice, TargetOptions } from '../targets/makeTarget';
+import type { Capability, Cluster } from '../cluster/targets/target';
+import type { TargetChoice, TargetOptions } from '../cluster/targets/makeTarget';
 import type { Stage } from './stage';
 import type { TestVerdict } from './verdict';
 

@@ -1,5 +1,5 @@
 /** Stubs for a `Stage` without real processes, for testing test scripts and the test runner. */
-import type { Cluster, MemberStatus, RunningCluster } from '../targets/target';
+import type { Cluster, MemberStatus, RunningCluster } from '../cluster/targets/target';
 import { Stage } from './stage';
 
 export const stubStatus: MemberStatus = {

@@ -1,7 +1,7 @@
 /** No built-in test may pass on a store that hangs, rejects all or returns empty responses. */
 import type { Situation } from '../runners/situation';
 import { runTest } from '../stage';
-import { clientOf } from '../targets/storeClient';
+import { clientOf } from '../cluster/targets/storeClient';
 import { situations } from '.';
 import { noOpCluster, silentClient, type ResponseMode } from './testing/silentStore';
 
@@ -14,7 +14,7 @@ jest.mock('./resources/gauges', () => {
   ]);
   return { gaugesOf: () => Promise.resolve(fixedGauges) };
 });
-jest.mock('../targets/storeClient');
+jest.mock('../cluster/targets/storeClient');
 jest.mock('../time/machine', () => ({
   ...jest.requireActual<object>('../time/machine'),
   touchDisk: () => Promise.resolve(),

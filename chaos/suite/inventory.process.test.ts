@@ -18,9 +18,9 @@ import type { Plan } from '../plans/format/plan';
 import { readPlan, SAVED_FOLDER } from '../plans/format/planFile';
 import { featuresOfCluster, featuresOfStep } from '../plans/format/traits';
 import { runTest, type ClusterTest, type MakeCluster } from '../stage';
-import { versionOf } from '../targets/binaryVersions';
-import { findOnPath } from '../targets/etcdProcess';
-import { makeTarget } from '../targets/makeTarget';
+import { versionOf } from '../cluster/targets/processes/binaryVersions';
+import { findOnPath } from '../cluster/targets/processes/etcdProcess';
+import { makeTarget } from '../cluster/targets/makeTarget';
 
 const SEED = 1;
 const PLAN_COUNT = 400;

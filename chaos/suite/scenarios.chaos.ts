@@ -5,7 +5,7 @@
  */
 import { createRunDirectory, overallVerdict, writeAmongRuns } from '../../reports';
 import { reportOf } from '../run/report';
-import { makeTarget, type TargetChoice } from '../targets/makeTarget';
+import { makeTarget, type TargetChoice } from '../cluster/targets/makeTarget';
 import { scenarios } from '.';
 import { runScenarioList } from '../run/testing/parts';
 

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { findOnPath } from '../targets/etcdProcess';
-import { makeTarget, type TargetChoice } from '../targets/makeTarget';
+import { findOnPath } from '../cluster/targets/processes/etcdProcess';
+import { makeTarget, type TargetChoice } from '../cluster/targets/makeTarget';
 import { describeWithEtcd } from '../testing';
 import { situations } from '.';
-import { versionOf } from '../targets/binaryVersions';
+import { versionOf } from '../cluster/targets/processes/binaryVersions';
 import { runSituations } from '../run/testing/parts';
 
 let directory: string;

@@ -6,9 +6,9 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
-import { providePodImage } from '../targets/containers/images';
-import { connectContainerRuntime } from '../targets/containers/runtime';
-import type { MemberRuntime } from '../targets/makeTarget';
+import { providePodImage } from '../cluster/targets/containers/images';
+import { connectContainerRuntime } from '../cluster/targets/containers/runtime';
+import type { MemberRuntime } from '../cluster/targets/makeTarget';
 
 const ROOT = join(__dirname, '..', '..');
 

@@ -1,8 +1,8 @@
 /** Common helpers of the tests in `chaos`. */
 import { spawnSync } from 'node:child_process';
 
-import { LOCAL_ETCD_IMAGE } from '../targets/containers/images';
-import { findOnPath } from '../targets/etcdProcess';
+import { LOCAL_ETCD_IMAGE } from '../cluster/targets/containers/images';
+import { findOnPath } from '../cluster/targets/processes/etcdProcess';
 
 /** Like `describe`, but without etcd it adds a todo, so that the suite cannot pass vacuously. */
 export function describeWithEtcd(title: string, block: () => void): void {

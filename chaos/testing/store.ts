@@ -3,11 +3,11 @@
  * `chooseRuntime.ts` has set CHAOS_RUNTIME and built the image before the tests load this file.
  *
  * `{ image }` makes `withCluster` start each member as a Testcontainers `GenericContainer`, in
- * `chaos/targets/containers/memberContainer.ts`. `{ binary }` and `{}` start local processes.
+ * `chaos/cluster/targets/containers/memberContainer.ts`. `{ binary }` and `{}` start local processes.
  */
 import type { ClusterOptions } from '../api';
 import { REFERENCE_BYTES_MAX } from '../stage/memory';
-import { LOCAL_ETCD_IMAGE, REFERENCE_IMAGE } from '../targets/containers/images';
+import { LOCAL_ETCD_IMAGE, REFERENCE_IMAGE } from '../cluster/targets/containers/images';
 
 function storeOf(target: string, isContainer: boolean): ClusterOptions {
   const [, kind, reference] = /^(\w+):(.+)$/.exec(target) ?? [];

@@ -7,7 +7,7 @@ import { Stage } from '../stage';
 import { findHangs } from '../stage/hangs';
 import { stubCluster, stubStatus } from '../stage/testing';
 import { untilServes } from '../suite/snapshots/leftBehind';
-import { untilReady } from '../targets/clusterStart';
+import { untilReady } from '../cluster/targets/clusterStart';
 import { VirtualMachine } from '../testing/virtualMachine';
 import { pause, waitUntil, withTimeout } from './wait';
 

@@ -12,7 +12,7 @@ import { MachineBusy, ResponsiveTime } from '../time/clock';
 import { hasResponse, type Stage } from '../stage';
 import { RequestLog } from '../stage/requestLog';
 import { traceOf } from '../stage/trace';
-import { unsupportedReason } from '../targets/target';
+import { unsupportedReason } from '../cluster/targets/target';
 import { Late, RequestFailed, SetUpFailed, Untestable } from './assertions';
 import { Audit } from './audit';
 import type { Mismatch } from './mismatches';

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 
 import { packageDirectory } from '../../src/base/runtime/packageDirectory';
 import { stubCluster } from '../stage/testing';
-import { makeTarget } from '../targets/makeTarget';
-import { programEnvironment } from '../targets/programEnvironment';
-import { referenceProcess } from '../targets/referenceProcess';
-import { TargetError, type Cluster } from '../targets/target';
+import { makeTarget } from '../cluster/targets/makeTarget';
+import { programEnvironment } from '../cluster/targets/processes/programEnvironment';
+import { referenceProcess } from '../cluster/targets/processes/referenceProcess';
+import { TargetError, type Cluster } from '../cluster/targets/target';
 import { quickTimings } from '../testing';
 import { combined, startFront } from '../testing/alteredStores/front';
 import { generatedStores } from '../testing/alteredStores/generatedStores';

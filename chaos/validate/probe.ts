@@ -1,6 +1,6 @@
 /** What a row of the conformance table declares about itself. */
 import type { Category } from '../../models/check';
-import type { Capability } from '../targets/target';
+import type { Capability } from '../cluster/targets/target';
 import type { ProbeContext } from './probeContext';
 
 /**

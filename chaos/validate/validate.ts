@@ -6,7 +6,7 @@ import { KUBERNETES_VERSIONS } from '../../src/etcd/kubernetes';
 import type { ProfileName } from '../workloads/profile';
 import { runTest, type ClusterTest, type MakeCluster, type RunTestOptions } from '../stage';
 import type { Incident } from '../stage/supervisor';
-import { TargetError, type Cluster } from '../targets/target';
+import { TargetError, type Cluster } from '../cluster/targets/target';
 import { unexplainedSetUp, withBlame } from './blame';
 import { TIMEOUT_MS } from './probeContext';
 import { rowsOf, type Row } from './rows';

@@ -11,7 +11,7 @@ import { MachineBusy } from '../time/clock';
 import { proofs, standingOf, type Recurrence } from '../plans/triage/confirmation';
 import { stopReasonOf, type Stage } from '../stage';
 import { Supervisor, type Incident } from '../stage/supervisor';
-import { SETTLE_MS } from '../targets/survivedPanics';
+import { SETTLE_MS } from '../cluster/targets/logs/survivedPanics';
 import { pause } from '../time/wait';
 import type { Attempt, Attempts } from './attempts';
 import { risks } from './probe';

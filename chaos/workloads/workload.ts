@@ -3,7 +3,7 @@ import type { OperationRequest, Vocabulary } from '../../src/etcd/client';
 import type { RuleName } from '../../models';
 import type { RecordedCompletion } from '../../src/history';
 import type { Random } from '../time/random';
-import type { Capability } from '../targets/target';
+import type { Capability } from '../cluster/targets/target';
 import type { WatchingClients, WatchingOptions } from './clients/watchingClients';
 
 /** Produces the operations of one client, one at a time. */

@@ -6,7 +6,7 @@ import { gunzipSync } from 'node:zlib';
 
 import { checkChaosRun } from '../../chaos/checks/checkChaosRun';
 import type { MemberFinalState } from '../../chaos/checks/readBack/finalPhase';
-import type { Cluster, UnexpectedExit } from '../../chaos/targets/target';
+import type { Cluster, UnexpectedExit } from '../../chaos/cluster/targets/target';
 import { workloads } from '../../chaos/workloads';
 import { packageDirectory, requireEvidence, type CheckResult } from '../../reports';
 import { readHistory, type History } from '../../src/history';

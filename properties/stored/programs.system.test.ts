@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 
 import { Project } from '../../chaos/api/testing/project';
-import { fileGateSkipReason } from '../../chaos/targets/fileCalls/fileGate';
+import { fileGateSkipReason } from '../../chaos/cluster/targets/fileCalls/fileGate';
 import { storedBy, versionsWith } from './testing/versions';
 
 const TIMEOUT_MS = 600_000;

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { TargetChoice } from '../../chaos';
-import { findOnPath } from '../../chaos/targets/etcdProcess';
+import { findOnPath } from '../../chaos/cluster/targets/processes/etcdProcess';
 import { ACCEPTED_PREFIX, changesBetween, type NightlyBuild } from '../../reports/nights/builds';
 import { orUsageError, UsageError } from '../base/runtime/command/usageError';
 import { readText } from '../base/runtime/textFile';

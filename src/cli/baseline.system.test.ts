@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
-import { programEnvironment } from '../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
 import type { RunReport } from '../../reports';
 import { op } from '../history';

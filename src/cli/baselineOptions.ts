@@ -1,6 +1,6 @@
 /** `--baseline`: runs a command's tests on a second build too, and reports what changed. */
 import type { TargetChoice } from '../../chaos';
-import { parseDiff } from '../../chaos/reach/diff';
+import { parseDiff } from '../../chaos/cluster/coverage/diff';
 import { MIB } from '../base/helpers/sizes';
 import { orUsageError, UsageError } from '../base/runtime/command/usageError';
 import { readText } from '../base/runtime/textFile';

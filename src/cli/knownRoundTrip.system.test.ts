@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { programEnvironment } from '../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { parseKnownFailures, type RunReport } from '../../reports';
 import { exitCodes } from '../base/runtime/command/exitCodes';
 

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 
 import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
-import { programEnvironment } from '../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { op } from '../history';
 
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');

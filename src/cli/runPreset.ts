@@ -1,7 +1,7 @@
 /** Runs the tests that the flags of `verify`, `chaos` or `replay` select, and prints the result. */
 import { TargetError, type TargetChoice } from '../../chaos';
 import { thisMachine } from '../../chaos/time/machine';
-import { runWithCoverage } from '../../chaos/reach/reach';
+import { runWithCoverage } from '../../chaos/cluster/coverage/reach';
 import { buildOf } from '../../chaos/run/build';
 import { titleOf } from '../../chaos/run/collect';
 import { run } from '../../chaos/run/run';

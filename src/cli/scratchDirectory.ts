@@ -2,7 +2,10 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { rememberDirectory, forgetDirectory } from '../../chaos/targets/processRegistry';
+import {
+  rememberDirectory,
+  forgetDirectory,
+} from '../../chaos/cluster/targets/processes/processRegistry';
 
 export function scratchDirectory(purpose: string): Disposable & { readonly path: string } {
   const path = mkdtempSync(join(tmpdir(), `crucible-${purpose}-`));

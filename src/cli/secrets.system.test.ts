@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import fc from 'fast-check';
 import { planText } from '../../chaos/plans/format/planFile';
-import { programEnvironment } from '../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
 import { shellWord } from '../base/helpers/shell';
 import { op } from '../history';

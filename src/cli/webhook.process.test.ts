@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { makeCertificates } from '../../chaos/targets/certificates';
+import { makeCertificates } from '../../chaos/cluster/targets/certificates';
 import { postToWebhook, proxyFor } from './webhook';
 
 const MODULE = join(__dirname, '../../dist/src/cli/webhook.js');

@@ -93,7 +93,7 @@ describe('the packed tarball', () => {
       /^(?:bench|src|models|chaos(?!\/(?:stores|plans\/saved)\/|.*\.pl$|.*\/helpers\.sh$)|\.)/;
     const packaged = files.filter((path) => !/^docs\/(?:example|recipes)\//.test(path));
     expect(packaged.filter((path) => unwanted.test(path) || sources.test(path))).toEqual([]);
-    expect(files).toContain('chaos/targets/fileCalls/gate.pl');
+    expect(files).toContain('chaos/cluster/targets/fileCalls/gate.pl');
     expect(files).toContain('chaos/reproduce/helpers.sh');
     expect(files).toContain('chaos/plans/saved/watch-from-compaction.json');
     expect(files.filter((path) => path.includes('mutants/'))).toEqual([]);

@@ -15,7 +15,7 @@ import {
   type Loss,
   type Unsynced,
 } from '../../../src/base/disk/crashState';
-import { matchesFile, type CallFault } from '../../faults/fileCallTrap';
+import { matchesFile, type CallFault } from '../../cluster/faults/fileCallTrap';
 import type { Random } from '../../time/random';
 import type { SweepResult } from './options';
 import { isMomentOf, nameOfVisit, type Occasion, type Visit } from './visit';

@@ -13,10 +13,10 @@ import {
   crashMember,
   FileCallTrap,
   type PowerLoss,
-} from '../../faults/fileCallTrap';
-import type { FileCall, FileCallHandler } from '../../targets/intercepted';
+} from '../../cluster/faults/fileCallTrap';
+import type { FileCall, FileCallHandler } from '../../cluster/targets/intercepted';
 import type { Random } from '../../time/random';
-import type { RunningCluster } from '../../targets/target';
+import type { RunningCluster } from '../../cluster/targets/target';
 import { pause, settleAll } from '../../time/wait';
 import type { Occasion, Visit } from './visit';
 

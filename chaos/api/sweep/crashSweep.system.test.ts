@@ -13,7 +13,7 @@ import {
   type SweepResult,
   type TestCluster,
 } from '..';
-import { fileGateSkipReason } from '../../targets/fileCalls/fileGate';
+import { fileGateSkipReason } from '../../cluster/targets/fileCalls/fileGate';
 import { readProgress } from './progressFile';
 
 jest.setTimeout(600_000);

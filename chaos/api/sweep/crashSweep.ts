@@ -1,7 +1,7 @@
 /** A crash sweep over the work of a user's test, within a budget. */
 import { rmSync } from 'node:fs';
 
-import { callFaults, type CallFault } from '../../faults/fileCallTrap';
+import { callFaults, type CallFault } from '../../cluster/faults/fileCallTrap';
 import { warn } from '../substance';
 import type { TestState } from '../testState';
 import { Agenda } from './agenda';

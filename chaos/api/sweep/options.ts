@@ -2,9 +2,9 @@
 import { types } from 'node:util';
 
 import { diskModels, type DiskModel } from '../../../src/base/disk/crashState';
-import { checkOptions, problemWith } from '../../targets/checkOptions';
-import type { Aim } from '../../faults/fault';
-import { callFaults, type CallFault } from '../../faults/fileCallTrap';
+import { checkOptions, problemWith } from '../../cluster/targets/checkOptions';
+import type { Aim } from '../../cluster/faults/fault';
+import { callFaults, type CallFault } from '../../cluster/faults/fileCallTrap';
 import { visitNamed } from './visit';
 
 export interface SweepOptions {

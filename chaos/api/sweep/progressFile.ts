@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 import { realPathOf, rewriteText } from '../../../src/base/runtime/writeAtomically';
-import { TestMistake } from '../../targets/target';
+import { TestMistake } from '../../cluster/targets/target';
 
 /** @throws TestMistake if the file holds something else, which must not be overwritten. */
 export function readProgress(file: string | undefined): Map<string, number> {

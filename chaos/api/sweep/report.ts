@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import type { CheckResult } from '../../../reports';
 import { counted, listed, plural } from '../../../src/base/helpers/words';
 import type { DiskModel } from '../../../src/base/disk/crashState';
-import type { CallFault } from '../../faults/fileCallTrap';
+import type { CallFault } from '../../cluster/faults/fileCallTrap';
 import type { Strike } from './ambush';
 import type { SweepResult } from './options';
 import type { Visit } from './visit';

@@ -11,7 +11,7 @@ import {
   type DiskModel,
   type Unsynced,
 } from '../../../src/base/disk/crashState';
-import { callFaults, type CallFault } from '../../faults/fileCallTrap';
+import { callFaults, type CallFault } from '../../cluster/faults/fileCallTrap';
 
 export interface Visit {
   readonly fault: CallFault;

@@ -10,11 +10,16 @@ import { join } from 'node:path';
 import type { CheckResult } from '../../../reports';
 import { programOutput } from '../../../src/base/runtime/runProgram';
 import { checkAlive, checkHealed, markOutageSymptoms } from '../../checks/recovery';
-import { resolveAim } from '../../faults/aim';
-import { defineFault } from '../../faults/fault';
-import { assertCanLosePower, callFaults, crashMember, wipeAll } from '../../faults/fileCallTrap';
-import { startStopped } from '../../faults/healing';
-import { allNames, TestMistake } from '../../targets/target';
+import { resolveAim } from '../../cluster/faults/aim';
+import { defineFault } from '../../cluster/faults/fault';
+import {
+  assertCanLosePower,
+  callFaults,
+  crashMember,
+  wipeAll,
+} from '../../cluster/faults/fileCallTrap';
+import { startStopped } from '../../cluster/faults/healing';
+import { allNames, TestMistake } from '../../cluster/targets/target';
 import { pause, withTimeout } from '../../time/wait';
 import { asError } from '../failure';
 import type { TestState } from '../testState';

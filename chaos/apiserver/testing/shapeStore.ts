@@ -5,8 +5,8 @@ import { TimedBackend } from '../../testing/faultyStores/timedBackend';
 import { isDefault } from '../../../src/etcd/client/wire';
 import { startGrpcServer } from '../../../src/reference/server/services';
 import { CallCounts } from '../../../src/reference/server/services/callCounts';
-import type { Cluster } from '../../targets/target';
-import { endpoints } from '../../targets/endpoints';
+import type { Cluster } from '../../cluster/targets/target';
+import { endpoints } from '../../cluster/targets/live/endpoints';
 
 interface Call {
   readonly request?: object;

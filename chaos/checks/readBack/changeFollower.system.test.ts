@@ -1,8 +1,8 @@
 /** Tests that the watch of all keys survives member restarts and reports compacted changes. */
 import { EtcdClient } from '../../../src/etcd/client';
 import { ChangeFollower } from './changeFollower';
-import type { RunningCluster } from '../../targets/target';
-import { etcdProcess } from '../../targets/etcdProcess';
+import type { RunningCluster } from '../../cluster/targets/target';
+import { etcdProcess } from '../../cluster/targets/processes/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../testing';
 import { waitFor } from '../../time/wait';
 

@@ -15,15 +15,15 @@ import {
   type ChangesRead,
   type RawWatchEvents,
 } from './changeLog';
-import { storeClient } from '../../targets/storeClient';
+import { storeClient } from '../../cluster/targets/storeClient';
 import {
   historyRevision,
   revisionInStore,
   wholeStoreScope,
   writeMarker,
   type StoreScope,
-} from '../../targets/storeScope';
-import type { StoreAccess } from '../../targets/target';
+} from '../../cluster/targets/storeScope';
+import type { StoreAccess } from '../../cluster/targets/target';
 import { waitFor } from '../../time/wait';
 
 /** A partitioned member keeps its stream open but silent, so reopen after this much silence. */

@@ -21,7 +21,7 @@ import {
   historyRevision,
   revisionInStore,
   type StoreScope,
-} from '../../targets/storeScope';
+} from '../../cluster/targets/storeScope';
 
 export interface ReadChangesOptions {
   readonly client: EtcdClient;

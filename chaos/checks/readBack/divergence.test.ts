@@ -1,6 +1,6 @@
 /** Tests how `compareMembers` tells a diverged member from one that only lags. */
 import type { EtcdClient, Failure } from '../../../src/etcd/client';
-import { wholeStoreScope } from '../../targets/storeScope';
+import { wholeStoreScope } from '../../cluster/targets/storeScope';
 import { compareMembers } from './memberComparison';
 
 const ok = { type: 'ok', memberId: 1n, clusterId: 1n, raftTerm: 1 } as const;

@@ -9,7 +9,7 @@
  */
 import type { EtcdClient } from '../../../src/etcd/client';
 import { HEALTH_KEY } from '../../../src/etcd/kubernetes';
-import { historyRevision, type StoreScope } from '../../targets/storeScope';
+import { historyRevision, type StoreScope } from '../../cluster/targets/storeScope';
 
 export interface DivergenceOptions {
   readonly client: Pick<EtcdClient, 'range'>;

@@ -10,9 +10,9 @@ import { readChanges, type ChangesRead } from './changeLog';
 import { compareMembers, type MemberComparison, type MemberData } from './memberComparison';
 import { MachineBusy, ResponsiveTime } from '../../time/clock';
 import { waitForService } from '../../time/service';
-import { clientOf } from '../../targets/storeClient';
-import type { StoreScope } from '../../targets/storeScope';
-import type { RunningCluster } from '../../targets/target';
+import { clientOf } from '../../cluster/targets/storeClient';
+import type { StoreScope } from '../../cluster/targets/storeScope';
+import type { RunningCluster } from '../../cluster/targets/target';
 import { pause, waitFor, WaitTimeout } from '../../time/wait';
 import type { Workload } from '../../workloads';
 

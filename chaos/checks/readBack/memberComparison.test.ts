@@ -4,7 +4,7 @@ import type { HashKVResponse } from '../../../src/api';
 import { reasonIn } from '../../../src/etcd/client/failureReason';
 import type { RangeOutput } from '../../../src/history';
 import { compareMembers, type ComparisonOptions } from './memberComparison';
-import { wholeStoreScope } from '../../targets/storeScope';
+import { wholeStoreScope } from '../../cluster/targets/storeScope';
 import { checkMembersAgree } from '../agreement';
 
 const ok = { type: 'ok', memberId: 1n, clusterId: 1n, raftTerm: 1 } as const;

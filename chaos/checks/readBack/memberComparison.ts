@@ -24,7 +24,7 @@ import {
   historyRevision,
   revisionInStore,
   type StoreScope,
-} from '../../targets/storeScope';
+} from '../../cluster/targets/storeScope';
 import { ResponsiveTime } from '../../time/clock';
 import { pause, waitFor } from '../../time/wait';
 import type { Workload } from '../../workloads';

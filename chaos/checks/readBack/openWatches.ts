@@ -3,8 +3,8 @@ import { missedBy, replayOf } from '../../../models';
 import type { History, WatchLog } from '../../../src/history';
 import type { FinalPhaseResult } from './finalPhase';
 import { untilIdle } from '../../time/untilIdle';
-import { clientOf } from '../../targets/storeClient';
-import type { RunningCluster } from '../../targets/target';
+import { clientOf } from '../../cluster/targets/storeClient';
+import type { RunningCluster } from '../../cluster/targets/target';
 import type { WatchingClients } from '../../workloads/clients/watchingClients';
 
 export interface OpenWatchesOptions {

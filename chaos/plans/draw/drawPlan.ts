@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { leavesOf, mapFields } from '../../../src/history';
-import type { FlagChoices } from '../../targets/target';
+import type { FlagChoices } from '../../cluster/targets/target';
 import { faultsOf } from '../faults/draw';
 import { isEtcdRequest } from '../format/requestShapes';
 import { closingSteps } from './closing';

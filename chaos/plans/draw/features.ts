@@ -7,7 +7,7 @@
 import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { op } from '../../../src/history';
-import type { Capability } from '../../targets/target';
+import type { Capability } from '../../cluster/targets/target';
 import { damageSteps, losses } from '../faults/draw';
 import { faultNames, lastingFaults } from '../faults/shapes';
 import type { Limits, OfferedFlags } from '../format/flags';

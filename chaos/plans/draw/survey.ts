@@ -2,7 +2,7 @@
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { profiles } from '../../workloads/profile';
 import type { Stage, TestContext } from '../../stage';
-import type { Cluster, FlagChoices } from '../../targets/target';
+import type { Cluster, FlagChoices } from '../../cluster/targets/target';
 import { suits, type Scope } from './drawPlan';
 import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';

@@ -2,8 +2,8 @@
 import fc from 'fast-check';
 
 import { groupBy } from '../../../src/base/helpers/lists';
-import { damageKinds } from '../../faults/fileDamage';
-import { isRepeatable, messageKinds } from '../../targets/intercepted';
+import { damageKinds } from '../../cluster/faults/fileDamage';
+import { isRepeatable, messageKinds } from '../../cluster/targets/intercepted';
 import { oneIn } from '../draw/requests';
 import { isRequest, type Step } from '../format/plan';
 import { isTxnOperation } from '../format/requestShapes';

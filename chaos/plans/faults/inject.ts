@@ -1,4 +1,4 @@
-/** Injects the faults of a plan through `chaos/faults`. */
+/** Injects the faults of a plan through `chaos/cluster/faults`. */
 import {
   drawLosses,
   everything,
@@ -8,20 +8,20 @@ import {
   type BuiltState,
   type DiskModel,
 } from '../../../src/base/disk/crashState';
-import { forEachMember } from '../../faults/fault';
-import { faults } from '../../faults/faults';
+import { forEachMember } from '../../cluster/faults/fault';
+import { faults } from '../../cluster/faults/faults';
 import {
   assertCanLosePower,
   crashMember,
   FileCallTrap,
   type PowerLoss,
-} from '../../faults/fileCallTrap';
-import { MessageTrap } from '../../faults/messageTrap';
-import type { FileCall } from '../../targets/intercepted';
+} from '../../cluster/faults/fileCallTrap';
+import { MessageTrap } from '../../cluster/faults/messageTrap';
+import type { FileCall } from '../../cluster/targets/intercepted';
 import { Random } from '../../time/random';
 import { counted, listed } from '../../../src/base/helpers/words';
 import { Undecided } from '../../stage';
-import type { RunningCluster } from '../../targets/target';
+import type { RunningCluster } from '../../cluster/targets/target';
 import { settleAll } from '../../time/wait';
 import { without } from '../format/shapes';
 import {
@@ -46,7 +46,7 @@ export interface Effect {
 /** How long the member's other threads go on before a crash at a call. */
 const CRASH_DELAY_MS = 5;
 
-/** The fault of `chaos/faults` for each direction of a partition, and its description. */
+/** The fault of `chaos/cluster/faults` for each direction of a partition, and its description. */
 const partitions = {
   in: ['deafen', 'drop all traffic to'],
   out: ['mute', 'drop all traffic from'],

@@ -1,6 +1,6 @@
 /** Tests what the rows of the lasting faults imply for clusters and reports. */
 import { otherFaults } from '../../../reports/verdict/joinedCauses';
-import { needProxies } from '../../targets/abilities';
+import { needProxies } from '../../cluster/targets/abilities';
 import { clusterOptionsFor } from '../run/needs';
 import { faultNames, lastingFaults } from './shapes';
 

@@ -5,14 +5,14 @@
  * Each fault is one row of a table here, from which the other files derive their lists.
  */
 import { stateNamed } from '../../../src/base/disk/crashState';
-import { damageKinds } from '../../faults/fileDamage';
+import { damageKinds } from '../../cluster/faults/fileDamage';
 import {
   fileCallKinds,
   isRepeatable,
   messageKinds,
   type MessageKind,
-} from '../../targets/intercepted';
-import type { Capability } from '../../targets/target';
+} from '../../cluster/targets/intercepted';
+import type { Capability } from '../../cluster/targets/target';
 import {
   byName,
   count,
@@ -177,7 +177,7 @@ const atMessages = (kinds: readonly MessageKind[]) =>
   record({ kinds: listOf(oneOf(...kinds)) }, { member });
 
 interface MessageRow extends Row {
-  /** What the fault does, as `chaos/faults` names it. */
+  /** What the fault does, as `chaos/cluster/faults` names it. */
   readonly action: string;
 }
 

@@ -3,7 +3,7 @@
  * table of versions is needed. None of them may change a response, except through `limitsOf`.
  */
 import { parseDuration } from '../../../src/base/helpers/goDuration';
-import type { FlagChoices } from '../../targets/target';
+import type { FlagChoices } from '../../cluster/targets/target';
 
 /** Stands for the path of a file with a secret, which the runner writes for each case. */
 export const SECRET_FILE = '{secretFile}';

@@ -9,7 +9,7 @@ import { findingKinds } from '../../../models';
 import { categories } from '../../../models/check';
 import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
 import { readText } from '../../../src/base/runtime/textFile';
-import { capabilities } from '../../targets/target';
+import { capabilities } from '../../cluster/targets/target';
 import { rpcs } from '../calls/rpcs';
 import { kinds } from './kinds';
 import { ledgerSteps } from './ledgerSteps';

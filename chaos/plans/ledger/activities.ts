@@ -1,14 +1,14 @@
 /** The work that a member is doing when a fault hits it. Clients write throughout. */
 import type { RequestOutcome } from '../../../src/etcd/client';
 import { MIB } from '../../../src/base/helpers/sizes';
-import { startStopped } from '../../faults/healing';
+import { startStopped } from '../../cluster/faults/healing';
 import { inParallel } from '../../stage';
 import {
   membersAndHelpers,
   unsupportedReason,
   type Capability,
   type Cluster,
-} from '../../targets/target';
+} from '../../cluster/targets/target';
 import type { ActivityName } from '../format/ledgerSteps';
 import type { Testbed } from './testbed';
 import { administer, learners, roles, users } from './administration';

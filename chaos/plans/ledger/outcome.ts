@@ -1,7 +1,7 @@
 /** What a sweep learns from running a plan with a ledger. */
 import type { Finding } from '../../../models';
 import type { Unsynced } from '../../../src/base/disk/crashState';
-import type { CallTrace } from '../../faults/fileCallTrap';
+import type { CallTrace } from '../../cluster/faults/fileCallTrap';
 import type { ProvenFinding } from '../../stage';
 import type { Attempt } from './points';
 

@@ -7,7 +7,7 @@
  * moment.
  */
 import { stateNamed, type CrashState } from '../../../src/base/disk/crashState';
-import { callFaults } from '../../faults/fileCallTrap';
+import { callFaults } from '../../cluster/faults/fileCallTrap';
 import { faultsAtCalls, isAtMessage, type FaultAtCall, type StepFault } from '../faults/shapes';
 import { activityNames, type ActivityName } from '../format/ledgerSteps';
 import type { Step } from '../format/plan';

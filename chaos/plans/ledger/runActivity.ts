@@ -6,8 +6,8 @@ import {
   crashMember,
   FileCallTrap,
   traceCalls,
-} from '../../faults/fileCallTrap';
-import type { FileCall } from '../../targets/intercepted';
+} from '../../cluster/faults/fileCallTrap';
+import type { FileCall } from '../../cluster/targets/intercepted';
 import { Undecided, Unsupported, type ProvenFinding } from '../../stage';
 import { callSelector, lossIn, withState } from '../faults/inject';
 import { faultsAtCalls, selectsCall, type FaultAtCall } from '../faults/shapes';

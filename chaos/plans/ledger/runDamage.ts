@@ -10,12 +10,12 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findingOf } from '../../../models';
-import { wipeAndRejoin } from '../../faults/adminFaults';
-import { crashMember } from '../../faults/fileCallTrap';
-import { damageFile, dataFiles } from '../../faults/fileDamage';
+import { wipeAndRejoin } from '../../cluster/faults/adminFaults';
+import { crashMember } from '../../cluster/faults/fileCallTrap';
+import { damageFile, dataFiles } from '../../cluster/faults/fileDamage';
 import { Random } from '../../time/random';
 import { inParallel, Undecided, Unsupported, type ProvenFinding } from '../../stage';
-import { maskedName } from '../../targets/fileCalls/fileGate';
+import { maskedName } from '../../cluster/targets/fileCalls/fileGate';
 import { kinds } from '../format/kinds';
 import type { StepOf } from '../format/plan';
 import type { StepOutcome } from './outcome';

@@ -1,7 +1,7 @@
 /** The three kinds of plan that a ledger checks, each with its check and its clusters. */
 import { defineCheck, findingKinds } from '../../../models';
 import { MIB } from '../../../src/base/helpers/sizes';
-import { shortLog, type TargetOptions } from '../../targets/makeTarget';
+import { shortLog, type TargetOptions } from '../../cluster/targets/makeTarget';
 import { kinds } from '../format/kinds';
 import type { ClusterPlan, Plan, Step } from '../format/plan';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Script } from '../../../reports/result/runReport';
 import type { Unsynced } from '../../../src/base/disk/crashState';
 import { maskFile } from '../../../src/base/runtime/secretFiles';
-import type { RunningCluster } from '../../targets/target';
+import type { RunningCluster } from '../../cluster/targets/target';
 import type { FeatureName } from '../draw/features';
 import type { Plan, Step } from '../format/plan';
 import type { LedgerOutcome } from '../ledger/outcome';

@@ -3,10 +3,10 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
 import { ROOT } from '../../../src/etcd/kubernetes';
-import { clientOf } from '../../targets/storeClient';
+import { clientOf } from '../../cluster/targets/storeClient';
 import { hasResponse } from '../../stage';
-import { TargetError, type RunningCluster } from '../../targets/target';
-import { panicInLog } from '../../targets/logFiles';
+import { TargetError, type RunningCluster } from '../../cluster/targets/target';
+import { panicInLog } from '../../cluster/targets/logs/logFiles';
 import { tryListDirectory } from '../../../src/base/runtime/systemFiles';
 import { settleAll } from '../../time/wait';
 import { limitsOf, SECRET_FILE } from '../format/flags';

@@ -6,7 +6,7 @@ import { update } from '../../../src/etcd/kubernetes/requests';
 import type { BuiltState } from '../../../src/base/disk/crashState';
 import { Undecided } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
-import { watchForPanic } from '../../targets/logFiles';
+import { watchForPanic } from '../../cluster/targets/logs/logFiles';
 import { pollUntil } from '../../time/wait';
 import { injectLasting } from '../faults/inject';
 import { lastingFaults, type Healing, type LastingFault } from '../faults/shapes';

@@ -1,7 +1,7 @@
 /** What a plan needs of its cluster. */
 import { sum } from '../../../src/base/helpers/lists';
 import { MIB } from '../../../src/base/helpers/sizes';
-import type { TargetOptions } from '../../targets/makeTarget';
+import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import type { FeatureName } from '../draw/features';
 import { faultNames, faultsHealedBy, lastingFaults } from '../faults/shapes';
 import type { Plan, RequestStep, Step } from '../format/plan';

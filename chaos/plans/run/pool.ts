@@ -1,5 +1,5 @@
 /** The clusters that wait for another plan, by the options with which they were started. */
-import type { TargetOptions } from '../../targets/makeTarget';
+import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import { settleAll } from '../../time/wait';
 
 export class Pool<Item extends AsyncDisposable> implements AsyncDisposable {

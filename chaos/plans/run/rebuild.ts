@@ -3,8 +3,8 @@ import { writeFile } from 'node:fs/promises';
 
 import { findingKinds } from '../../../models';
 import { hasResponse, Undecided } from '../../stage';
-import { panicOf } from '../../targets/exitReason';
-import { endOfLog } from '../../targets/memberProcess';
+import { panicOf } from '../../cluster/targets/logs/exitReason';
+import { endOfLog } from '../../cluster/targets/processes/memberProcess';
 import type { RebuildStep } from '../format/plan';
 import { CaseFailure } from './failure';
 import type { Members } from './members';

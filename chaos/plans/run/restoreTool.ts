@@ -3,10 +3,10 @@ import { basename, dirname, join } from 'node:path';
 
 import { releaseLineOf } from '../../../reports/defects/upstreamIssue';
 import { isBefore } from '../../../src/etcd/advice';
-import { restore, restoreToolFor } from '../../rehearsal/restore';
+import { restore, restoreToolFor } from '../../cluster/restore';
 import { Unsupported } from '../../stage';
-import { isNotCapable, TargetError, type RunningCluster } from '../../targets/target';
-import { versionOf, type VersionedBinary } from '../../targets/binaryVersions';
+import { isNotCapable, TargetError, type RunningCluster } from '../../cluster/targets/target';
+import { versionOf, type VersionedBinary } from '../../cluster/targets/processes/binaryVersions';
 import type { RebuildStep } from '../format/plan';
 
 /** Returns the program that a step runs. @throws Unsupported if there is none. */

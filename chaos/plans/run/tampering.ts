@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { AlarmType, MaintenanceService } from '../../../src/api';
 import { listed } from '../../../src/base/helpers/words';
 import { op, type RangeOutput } from '../../../src/history';
-import { dataFiles } from '../../faults/fileDamage';
+import { dataFiles } from '../../cluster/faults/fileDamage';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';
 import { LONG_TTL_SECONDS } from '../format/plan';

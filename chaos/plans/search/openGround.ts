@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stopReasonOf, type Stage } from '../../stage';
-import { makeTarget, type TargetOptions } from '../../targets/makeTarget';
+import { makeTarget, type TargetOptions } from '../../cluster/targets/makeTarget';
 import type { Scope } from '../draw/drawPlan';
 import { survey } from '../draw/survey';
 import { fittedOrReason, withRejectedFeatures } from '../format/fit';

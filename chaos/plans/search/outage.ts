@@ -2,10 +2,10 @@
 import type { Outage } from '../../../models/controls';
 import { op } from '../../../src/history';
 import { MachineBusy } from '../../time/clock';
-import { healCompanions, inOrder, startStopped } from '../../faults/healing';
+import { healCompanions, inOrder, startStopped } from '../../cluster/faults/healing';
 import { waitForService } from '../../time/service';
-import { TargetError } from '../../targets/target';
-import { hasLostPort } from '../../targets/exitReason';
+import { TargetError } from '../../cluster/targets/target';
+import { hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause } from '../../time/wait';
 import type { Scene } from '../run/scene';
 import { isAnswer } from '../run/reply';

@@ -1,7 +1,7 @@
 /** What a search knows from the start: the defects of earlier runs, and the other build. */
 import type { Replay, StoredPlan } from '../../../reports/result/changes';
 import type { RunSettings, TestContext } from '../../stage';
-import type { TargetChoice } from '../../targets/makeTarget';
+import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import type { Scope } from '../draw/drawPlan';
 import type { ActivityName } from '../format/ledgerSteps';
 

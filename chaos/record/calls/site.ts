@@ -8,16 +8,16 @@ import { RawClient, type RawCall } from '../../../src/etcd/client/rawClient';
 import { crashesIn } from '../../checks/crash';
 import { settable } from '../../plans/format/flags';
 import { inParallel, MemberCrash, Unsupported } from '../../stage';
-import { CertificateAuthority } from '../../targets/certificates';
-import { startProxy } from '../../targets/grpcProxy';
-import { shortLog, type TargetOptions } from '../../targets/makeTarget';
+import { CertificateAuthority } from '../../cluster/targets/certificates';
+import { startProxy } from '../../cluster/targets/grpcProxy';
+import { shortLog, type TargetOptions } from '../../cluster/targets/makeTarget';
 import {
   isNotCapable,
   unsupportedReason,
   type Cluster,
   type RunningCluster,
-} from '../../targets/target';
-import { clientTlsOf } from '../../targets/tlsFiles';
+} from '../../cluster/targets/target';
+import { clientTlsOf } from '../../cluster/targets/tlsFiles';
 import { pause, pollUntil, waitFor } from '../../time/wait';
 import type { PartContext } from '../facts';
 import { Admin, SERVICE_LIMIT_MS } from './admin';

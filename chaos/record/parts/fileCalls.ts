@@ -4,9 +4,9 @@ import { activityNames, type ActivityName } from '../../plans/format/ledgerSteps
 import { activities, isPossible } from '../../plans/ledger/activities';
 import { Testbed } from '../../plans/ledger/testbed';
 import { Stage, Unsupported } from '../../stage';
-import { maskedName } from '../../targets/fileCalls/fileGate';
-import { shortLog } from '../../targets/makeTarget';
-import { unsupportedReason } from '../../targets/target';
+import { maskedName } from '../../cluster/targets/fileCalls/fileGate';
+import { shortLog } from '../../cluster/targets/makeTarget';
+import { unsupportedReason } from '../../cluster/targets/target';
 import { quickCluster } from '../calls/site';
 import type { Part, PartContext, Recording, Seen } from '../facts';
 

@@ -1,5 +1,5 @@
 /** The parts of a record, in the order in which their differences are followed up. */
-import type { TargetChoice } from '../../targets/makeTarget';
+import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import type { ProfileName } from '../../workloads/profile';
 import { basicCallParts, otherCallParts } from '../calls/matrix';
 import type { Part } from '../facts';

@@ -6,11 +6,20 @@ import { isInternalError } from '../../../src/base/helpers/internalError';
 import { crashOf } from '../../checks/crash';
 import { without } from '../../plans/format/shapes';
 import { Unsupported } from '../../stage';
-import { TemplateError } from '../../targets/clusterFile/template';
-import { numbersOf, printsEtcdVersion, versionOf } from '../../targets/binaryVersions';
-import { findBinary } from '../../targets/etcdProcess';
-import { makeTarget, shortLog, withoutUsers, type TargetChoice } from '../../targets/makeTarget';
-import { unsupportedReason, type Cluster } from '../../targets/target';
+import { TemplateError } from '../../cluster/targets/clusterFile/template';
+import {
+  numbersOf,
+  printsEtcdVersion,
+  versionOf,
+} from '../../cluster/targets/processes/binaryVersions';
+import { findBinary } from '../../cluster/targets/processes/etcdProcess';
+import {
+  makeTarget,
+  shortLog,
+  withoutUsers,
+  type TargetChoice,
+} from '../../cluster/targets/makeTarget';
+import { unsupportedReason, type Cluster } from '../../cluster/targets/target';
 import { MachineBusy } from '../../time/clock';
 import { base64 } from '../calls/samples';
 import { quickCluster, Site } from '../calls/site';

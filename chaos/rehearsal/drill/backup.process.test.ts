@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
-import { findOnPath } from '../../targets/etcdProcess';
+import { findOnPath } from '../../cluster/targets/processes/etcdProcess';
 import { storedSnapshot } from '../testing/snapshots';
 import { openBackup } from './backup';
 import { publicReason, StepFailure } from './failures';

@@ -10,9 +10,9 @@ import { crc32 } from 'node:zlib';
 
 import { bytesText } from '../../../src/etcd/advice';
 import { MIB } from '../../../src/base/helpers/sizes';
-import { findOnPath } from '../../targets/etcdProcess';
-import { programEnvironment } from '../../targets/programEnvironment';
-import { MachineLimit, TargetError } from '../../targets/target';
+import { findOnPath } from '../../cluster/targets/processes/etcdProcess';
+import { programEnvironment } from '../../cluster/targets/processes/programEnvironment';
+import { MachineLimit, TargetError } from '../../cluster/targets/target';
 import { BoltFile } from '../boltFile';
 import { readMetadata, type EtcdMetadata } from '../records';
 import { checkSnapshot } from '../snapshotFile';

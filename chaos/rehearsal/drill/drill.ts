@@ -19,7 +19,7 @@ import { listed } from '../../../src/base/helpers/words';
 import { emptyReport, reportOf, type ReportOptions } from '../../run/report';
 import { decided } from '../../runners/scenario';
 import { Stage } from '../../stage';
-import { isNotCapable } from '../../targets/target';
+import { isNotCapable } from '../../cluster/targets/target';
 import { WaitTimeout } from '../../time/wait';
 import { assertSameVersion } from '../plan';
 import { baselineOf, compare, type ClusterBaseline } from '../upgradeMembers';

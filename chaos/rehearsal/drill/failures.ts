@@ -1,7 +1,7 @@
 /** Describes what went wrong in a drill, without quoting the data. */
 import { readFileSync } from 'node:fs';
 
-import { lastLine, panicOf } from '../../targets/exitReason';
+import { lastLine, panicOf } from '../../cluster/targets/logs/exitReason';
 
 /** A step has failed. The message holds no key or value, so that reports can show it. */
 export class StepFailure extends Error {

@@ -9,21 +9,21 @@ import { join } from 'node:path';
 
 import { isBefore } from '../../../src/etcd/advice';
 import { GIB, MIB } from '../../../src/base/helpers/sizes';
-import type { VersionedBinary } from '../../targets/binaryVersions';
-import type { DataLocation } from '../../targets/clusterOptions';
-import { withOverrides } from '../../targets/clusterStart';
-import { etcdProcess } from '../../targets/etcdProcess';
-import { whyExited } from '../../targets/exitReason';
-import { flagsOf } from '../../targets/memberSetup';
+import type { VersionedBinary } from '../../cluster/targets/processes/binaryVersions';
+import type { DataLocation } from '../../cluster/targets/clusterOptions';
+import { withOverrides } from '../../cluster/targets/clusterStart';
+import { etcdProcess } from '../../cluster/targets/processes/etcdProcess';
+import { whyExited } from '../../cluster/targets/logs/exitReason';
+import { flagsOf } from '../../cluster/targets/memberSetup';
 import {
   TargetError,
   type Cluster,
   type RunningCluster,
   type UnexpectedExit,
-} from '../../targets/target';
+} from '../../cluster/targets/target';
 import { MachineBusy } from '../../time/clock';
 import { readMetadata } from '../records';
-import { restore } from '../restore';
+import { restore } from '../../cluster/restore';
 import { secondsSince } from '../upgradeMembers';
 import { digestOf, type Backup } from './backup';
 import { publicReason, StepFailure } from './failures';

@@ -6,12 +6,12 @@ import {
   type RequestOutcome,
 } from '../../../src/etcd/client';
 import { crashesIn } from '../../checks/crash';
-import { wipeAndRejoin } from '../../faults/adminFaults';
-import type { Fault } from '../../faults/fault';
-import { faults } from '../../faults/faults';
+import { wipeAndRejoin } from '../../cluster/faults/adminFaults';
+import type { Fault } from '../../cluster/faults/fault';
+import { faults } from '../../cluster/faults/faults';
 import type { Stage } from '../../stage';
 import { inParallel } from '../../stage/writer';
-import { describeExit } from '../../targets/exitReason';
+import { describeExit } from '../../cluster/targets/logs/exitReason';
 import { Undecided } from '../../time/errors';
 import { waitForService } from '../../time/service';
 import { secondsSince } from '../upgradeMembers';

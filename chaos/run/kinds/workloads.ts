@@ -15,7 +15,7 @@ import {
 } from '../../runners/options';
 import type { Amount, Slot } from '../../time/schedule/job';
 import { agreementCheck } from '../../searches/requests/checks';
-import { TargetError } from '../../targets/target';
+import { TargetError } from '../../cluster/targets/target';
 import { shares } from '../../time/budget';
 import type { WorkloadOptions } from '../build';
 import { singleJobTest, type Outcome, type Session, type Test } from '../test';

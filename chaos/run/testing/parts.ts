@@ -6,7 +6,7 @@ import { runScenario, type ScenarioOptions } from '../../runners/runScenario';
 import { SituationJobs, type SituationsOptions } from '../../runners/runSituations';
 import type { Scenario } from '../../runners/scenario';
 import { Scheduler } from '../../time/schedule/scheduler';
-import type { TargetChoice } from '../../targets/makeTarget';
+import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import { buildOf, type Build } from '../build';
 import { scenarioTest } from '../kinds/scenarios';
 import { workloadTest } from '../kinds/workloads';

@@ -1,11 +1,11 @@
 /** The scenario `corruption`: it damages each kind of data file in each way, in turn. */
 import { skipped } from '../../../reports';
-import { damageKinds, dataFiles, type DamageKind } from '../../faults/fileDamage';
+import { damageKinds, dataFiles, type DamageKind } from '../../cluster/faults/fileDamage';
 import { Ledger } from '../../plans/ledger/ledger';
 import { inParallel, Undecided, type Stage, type TestContext } from '../../stage';
-import { unsupportedReason } from '../../targets/target';
-import { maskedName } from '../../targets/fileCalls/fileGate';
-import { shortLog } from '../../targets/makeTarget';
+import { unsupportedReason } from '../../cluster/targets/target';
+import { maskedName } from '../../cluster/targets/fileCalls/fileGate';
+import { shortLog } from '../../cluster/targets/makeTarget';
 import { peerSweep } from '../sweep';
 
 /** A kind of damage, and the name of a file with its numbers masked. */

@@ -6,7 +6,7 @@
 import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../../reports';
 import { sum } from '../../../src/base/helpers/lists';
 import { counted, listed } from '../../../src/base/helpers/words';
-import { callFaults, type CallFault } from '../../faults/fileCallTrap';
+import { callFaults, type CallFault } from '../../cluster/faults/fileCallTrap';
 import { activityNames } from '../../plans/format/ledgerSteps';
 import type { ClusterPlan } from '../../plans/format/plan';
 import { sweepChecks, sweepOptions } from '../../plans/ledger/sweeps';
@@ -22,8 +22,8 @@ import {
   violation,
   type Stage,
 } from '../../stage';
-import { unsupportedReason } from '../../targets/target';
-import type { TargetOptions } from '../../targets/makeTarget';
+import { unsupportedReason } from '../../cluster/targets/target';
+import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import { scenarioOf, type Scenario } from '../../runners/scenario';
 import { Sweep, sweepSkipReason, type SweepOptions } from '../sweep';
 import type { Situation } from '../../runners/situation';

@@ -1,5 +1,5 @@
 /** Chooses the plans of a crash sweep for clusters of one size. */
-import { callFaults } from '../../faults/fileCallTrap';
+import { callFaults } from '../../cluster/faults/fileCallTrap';
 import type { FaultAtCall } from '../../plans/faults/shapes';
 import type { ActivityName } from '../../plans/format/ledgerSteps';
 import type { ClusterPlan } from '../../plans/format/plan';
@@ -9,7 +9,7 @@ import type { CaseResult } from '../../plans/run/caseResult';
 import type { Choice } from '../../plans/search/search';
 import type { Random } from '../../time/random';
 import { Unsupported } from '../../stage';
-import { unsupportedReason, type Cluster } from '../../targets/target';
+import { unsupportedReason, type Cluster } from '../../cluster/targets/target';
 import { activities, isPossible } from '../../plans/ledger/activities';
 import { Schedule, visitsPoints, type Method, type ScheduleOptions } from './schedule';
 

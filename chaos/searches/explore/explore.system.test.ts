@@ -7,7 +7,7 @@ import { withProgram } from '../../../src/etcd/client/testing/withProgram';
 import { op } from '../../../src/history';
 import { storedBy, versionsWith } from '../../../properties/stored/testing/versions';
 import type { MakeCluster } from '../../stage';
-import { makeTarget } from '../../targets/makeTarget';
+import { makeTarget } from '../../cluster/targets/makeTarget';
 import { clusterWithDefect, type PlantedDefect } from '../../suite/testing/plants';
 import { featureNames } from '../../plans/draw/features';
 import { offeredFlags, respelled } from '../../plans/format/flags';

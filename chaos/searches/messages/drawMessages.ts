@@ -6,7 +6,7 @@
  * are disturbed, logs diverge, leadership changes, and old messages arrive late.
  */
 import { MIB } from '../../../src/base/helpers/sizes';
-import { isRepeatable, messageKinds, type MessageKind } from '../../targets/intercepted';
+import { isRepeatable, messageKinds, type MessageKind } from '../../cluster/targets/intercepted';
 import type { KillAtMessage } from '../../plans/faults/shapes';
 import type { Step, StepOf } from '../../plans/format/plan';
 import type { Random } from '../../time/random';

@@ -16,7 +16,7 @@ import {
 import { withRevision } from '../../testing/faultyStores/namedDefect';
 import { EtcdClient } from '../../../src/etcd/client';
 import { stubCluster } from '../../stage/testing';
-import { findOnPath } from '../../targets/etcdProcess';
+import { findOnPath } from '../../cluster/targets/processes/etcdProcess';
 import { planOf } from './plans';
 import { checkRequests } from './requests';
 

@@ -21,7 +21,7 @@ import type { EarlierDefects, SearchContext } from '../../plans/triage/earlier';
 import { Random } from '../../time/random';
 import type { Amount, Turn } from '../../time/schedule/job';
 import { runTest, type MakeCluster, type Stage } from '../../stage';
-import { makeTarget, type TargetChoice } from '../../targets/makeTarget';
+import { makeTarget, type TargetChoice } from '../../cluster/targets/makeTarget';
 import { isAccepted } from '../../plans/search/controls';
 import { edgeCaseCalls } from './edgeCases';
 import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from './checks';

@@ -6,8 +6,8 @@
  */
 
 import { fetchMetrics, metricsUrl } from '../../../src/etcd/client';
-import type { RunningCluster } from '../../targets/target';
-import { wholeLog } from '../../targets/logFiles';
+import type { RunningCluster } from '../../cluster/targets/target';
+import { wholeLog } from '../../cluster/targets/logs/logFiles';
 
 const FIRST_INDEX_GAUGE = /^log_first_index (\d+)$/m;
 const compactionPatterns = [

@@ -1,7 +1,7 @@
 /** Samples each member's anonymous (not file-backed) memory, from /proc or the container engine. */
 
 import type { Series } from '../../../reports';
-import type { Member } from '../../targets/target';
+import type { Member } from '../../cluster/targets/target';
 import { hasProc, tryReadFile } from '../../../src/base/runtime/systemFiles';
 import type { Session } from '../session';
 

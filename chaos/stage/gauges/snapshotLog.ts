@@ -1,7 +1,7 @@
 /** Detects snapshot installs in the logs of etcd (both log formats) and the reference store. */
 
-import type { RunningCluster } from '../../targets/target';
-import { wholeLog } from '../../targets/logFiles';
+import type { RunningCluster } from '../../cluster/targets/target';
+import { wholeLog } from '../../cluster/targets/logs/logFiles';
 import { withoutProof, type TestVerdict } from '../verdict';
 
 const installLines = [

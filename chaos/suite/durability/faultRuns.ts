@@ -1,14 +1,14 @@
 /** Scenarios that run a random workload under one family of faults, then check the history. */
 import { defineCheck } from '../../../models';
 import { inconclusive, passed, type CheckResult } from '../../../reports';
-import type { Fault } from '../../faults/fault';
-import { allFaults, faults } from '../../faults/faults';
+import type { Fault } from '../../cluster/faults/fault';
+import { allFaults, faults } from '../../cluster/faults/faults';
 import { OPERATIONS_MIN } from '../../runners/options';
 import { Random } from '../../time/random';
 import type { RunSettings, Stage } from '../../stage';
-import { unsupportedReason } from '../../targets/target';
-import { loopDiskSkipReason } from '../../targets/loopDisk';
-import type { TargetOptions } from '../../targets/makeTarget';
+import { unsupportedReason } from '../../cluster/targets/target';
+import { loopDiskSkipReason } from '../../cluster/targets/processes/loopDisk';
+import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import { kubernetesWorkload, registerWorkload, txnWorkload, type Workload } from '../../workloads';
 import { shrunkPowerFailures } from '../../searches/crashes/crashes';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';

@@ -8,12 +8,12 @@
  */
 import { findingKinds } from '../../../models';
 import { isUnsupported, type RequestOutcome } from '../../../src/etcd/client';
-import { FileCallTrap } from '../../faults/fileCallTrap';
-import type { FileCall } from '../../targets/intercepted';
+import { FileCallTrap } from '../../cluster/faults/fileCallTrap';
+import type { FileCall } from '../../cluster/targets/intercepted';
 import { Undecided, Unsupported, withoutProof, type TestVerdict, type Stage } from '../../stage';
 import { compactedIndex } from '../../stage/gauges/logWindow';
 import { withSnapshotProof } from '../../stage/gauges/snapshotLog';
-import { shortLog, type TargetOptions } from '../../targets/makeTarget';
+import { shortLog, type TargetOptions } from '../../cluster/targets/makeTarget';
 import { pauseResponsively } from '../../time/wait';
 import { fillKeys } from '../filling';
 import type { Situation } from '../../runners/situation';

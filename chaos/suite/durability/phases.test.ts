@@ -1,4 +1,4 @@
-import type { FileCall } from '../../targets/intercepted';
+import type { FileCall } from '../../cluster/targets/intercepted';
 import { createsFile, isLogCall, Phases } from './phases';
 
 const calls = [

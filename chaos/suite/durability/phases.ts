@@ -1,5 +1,5 @@
 /** Divides a long operation into phases, by the file calls that prove it to be running. */
-import type { FileCall } from '../../targets/intercepted';
+import type { FileCall } from '../../cluster/targets/intercepted';
 
 /** The Raft log is written for every request, so its calls say nothing about an operation. */
 const LOG_FILE = /\b(?:wal|log)\b/i;

@@ -7,7 +7,7 @@ import { defineCheck, findingKinds, type JudgeOptions } from '../../../models';
 import { inconclusive, passed, skipped, type CheckResult } from '../../../reports';
 import { counted } from '../../../src/base/helpers/words';
 import type { RequestOptions } from '../../../src/etcd/client';
-import { faults } from '../../faults/faults';
+import { faults } from '../../cluster/faults/faults';
 import { inParallel, type Stage } from '../../stage';
 import { scriptRules } from '../../stage/recordings';
 import { Background } from '../../stage/background';

@@ -1,6 +1,6 @@
 import { EtcdClient } from '../../../src/etcd/client';
-import type { RunningCluster } from '../../targets/target';
-import { referenceProcess } from '../../targets/referenceProcess';
+import type { RunningCluster } from '../../cluster/targets/target';
+import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
 import { quickTimings } from '../../testing';
 import { pause, waitFor } from '../../time/wait';
 

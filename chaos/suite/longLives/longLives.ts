@@ -1,7 +1,7 @@
 /** Compresses months of operation into seconds: many leaders, compactions and id wraparounds. */
 import { findingKinds, type FindingKind } from '../../../models';
 import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
-import { shortLog } from '../../targets/makeTarget';
+import { shortLog } from '../../cluster/targets/makeTarget';
 import { nthKey } from '../filling';
 import { grant, readValue } from '../leases/leasedKeys';
 import { oneMemberAndClients, type Situation } from '../../runners/situation';

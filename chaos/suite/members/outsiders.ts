@@ -9,7 +9,7 @@ import {
 } from '../../../src/etcd/client';
 import { op } from '../../../src/history';
 import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../stage';
-import { TargetError } from '../../targets/target';
+import { TargetError } from '../../cluster/targets/target';
 import { grant, valueAt } from '../leases/leasedKeys';
 import type { Situation } from '../../runners/situation';
 import { cutOff, nonLeaders, untilServes } from '../snapshots/leftBehind';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError } from 'etcd3';
-import type { RunningCluster } from '../../targets/target';
-import { referenceProcess } from '../../targets/referenceProcess';
+import type { RunningCluster } from '../../cluster/targets/target';
+import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
 import { quickTimings } from '../../testing';
 
 describe('the etcd3 npm client against the reference store', () => {

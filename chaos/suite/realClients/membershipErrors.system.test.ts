@@ -1,9 +1,9 @@
 /** A real etcd and the reference store must reject the same membership changes alike. */
 import { ClusterService, type Member as WireMember } from '../../../src/api';
 import { EtcdClient, type RequestOutcome } from '../../../src/etcd/client';
-import type { Cluster, RunningCluster } from '../../targets/target';
-import { etcdProcess } from '../../targets/etcdProcess';
-import { referenceProcess } from '../../targets/referenceProcess';
+import type { Cluster, RunningCluster } from '../../cluster/targets/target';
+import { etcdProcess } from '../../cluster/targets/processes/etcdProcess';
+import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
 import { describeWithEtcd, quickTimings } from '../../testing';
 
 type ChangeOutcome = RequestOutcome<{ readonly members: readonly WireMember[] }>;

@@ -7,13 +7,13 @@
 import { defineCheck } from '../../../models';
 import { formatMib } from '../../../models/memory';
 import { skipped, type CheckResult } from '../../../reports';
-import { faults } from '../../faults/faults';
+import { faults } from '../../cluster/faults/faults';
 import type { Stage } from '../../stage';
 import { compactedIndex } from '../../stage/gauges/logWindow';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
 import { memoryBytesMax } from '../../stage/memory';
 import { checkSameState } from '../../stage/sameState';
-import { unsupportedReason } from '../../targets/target';
+import { unsupportedReason } from '../../cluster/targets/target';
 import { waitFor } from '../../time/wait';
 import { scenarioOf, decided } from '../../runners/scenario';
 import { needsThreeMembers } from '../../runners/situation';

@@ -4,7 +4,7 @@
  * the entries since its newest snapshot, so the other members are restarted, and a few hundred
  * entries are enough.
  */
-import { faults } from '../../faults/faults';
+import { faults } from '../../cluster/faults/faults';
 import { waitForService } from '../../time/service';
 import { Undecided, type Stage } from '../../stage';
 

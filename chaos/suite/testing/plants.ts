@@ -6,8 +6,11 @@ import { join } from 'node:path';
 import { packageDirectory } from '../../../reports';
 import type { Situation } from '../../runners/situation';
 import { runTest, type TestVerdict } from '../../stage';
-import type { ProcessCluster } from '../../targets/processCluster';
-import { referenceProcess, type ReferenceProcessOptions } from '../../targets/referenceProcess';
+import type { ProcessCluster } from '../../cluster/targets/processes/processCluster';
+import {
+  referenceProcess,
+  type ReferenceProcessOptions,
+} from '../../cluster/targets/processes/referenceProcess';
 
 export interface PlantedDefect {
   /** Module path under `dist/src/reference`, without the extension. */

@@ -1,7 +1,7 @@
 /** A stub store that accepts all faults but gives no useful response, so nothing may pass on it. */
 import type { EtcdClient } from '../../../src/etcd/client';
 import { stubStatus } from '../../stage/testing';
-import { capabilities, type Cluster, type RunningCluster } from '../../targets/target';
+import { capabilities, type Cluster, type RunningCluster } from '../../cluster/targets/target';
 
 export type ResponseMode = 'served, and says nothing' | 'refused' | 'not answered';
 

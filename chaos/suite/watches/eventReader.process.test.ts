@@ -1,9 +1,9 @@
 /** Tests an `EventReader` whose connection to a healthy member breaks. */
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { EtcdClient } from '../../../src/etcd/client';
-import { clientOf } from '../../targets/storeClient';
-import type { RunningCluster } from '../../targets/target';
-import { referenceProcess } from '../../targets/referenceProcess';
+import { clientOf } from '../../cluster/targets/storeClient';
+import type { RunningCluster } from '../../cluster/targets/target';
+import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
 import { quickTimings } from '../../testing';
 import { EventReader, untilSeen } from './eventReader';
 

@@ -7,8 +7,8 @@
 import type { EtcdClient, WatchInit, WatchStream } from '../../../src/etcd/client';
 import type { Stage } from '../../stage';
 import { untilIdle } from '../../time/untilIdle';
-import { storeClient } from '../../targets/storeClient';
-import type { StoreAccess } from '../../targets/target';
+import { storeClient } from '../../cluster/targets/storeClient';
+import type { StoreAccess } from '../../cluster/targets/target';
 
 const REOPEN_MS = 200;
 /** Number of 2.5 s periods without events before giving up; a long backlog is slow to arrive. */

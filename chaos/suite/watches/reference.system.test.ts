@@ -2,8 +2,8 @@ import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { WatchRequest, WatchResponse, WatchService } from '../../../src/api';
 import { EtcdClient } from '../../../src/etcd/client';
 import { anonymousMiB } from '../../stage/gauges/memorySampler';
-import type { RunningCluster } from '../../targets/target';
-import { referenceProcess } from '../../targets/referenceProcess';
+import type { RunningCluster } from '../../cluster/targets/target';
+import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
 import { quickTimings } from '../../testing';
 import { MIB } from '../../../src/base/helpers/sizes';
 

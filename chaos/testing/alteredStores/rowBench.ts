@@ -2,7 +2,7 @@
 import type { ProfileName } from '../../workloads/profile';
 import { Stage } from '../../stage';
 import { stubCluster } from '../../stage/testing';
-import { referenceProcess } from '../../targets/referenceProcess';
+import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
 import { Attempts, withMismatch, type Attempt } from '../../validate/attempts';
 import type { Row } from '../../validate/rows';
 import { quickTimings } from '..';

@@ -8,7 +8,7 @@
  */
 import { OperationClient } from '../../../src/etcd/client';
 import { hasResponse } from '../../../reports';
-import { storeClient } from '../../targets/storeClient';
+import { storeClient } from '../../cluster/targets/storeClient';
 import { pause } from '../../time/wait';
 import type { Workload } from '..';
 import type { Quota } from './quota';

@@ -13,7 +13,7 @@ import {
 } from '../../../src/api';
 import type { WatchLog } from '../../../src/history';
 import { Random } from '../../time/random';
-import { wholeStoreScope } from '../../targets/storeScope';
+import { wholeStoreScope } from '../../cluster/targets/storeScope';
 import { waitFor } from '../../time/wait';
 import { WatchClients } from './watchClients';
 

@@ -8,7 +8,7 @@
  */
 import { FROM_KEY } from '../../../src/etcd/client';
 import type { WatchFilter, WatchLog, WatchRequest } from '../../../src/history';
-import { historyRevision } from '../../targets/storeScope';
+import { historyRevision } from '../../cluster/targets/storeScope';
 import { pause } from '../../time/wait';
 import { Watcher, WatcherGroup, type OpenLog, type WatcherOptions } from './watchingClients';
 import { responseOf, type StreamResponse } from './watchShapes';

@@ -1,7 +1,7 @@
 /** Converts watch stream responses to the history format. */
 import { fromInt64, type WatchHandlers } from '../../../src/etcd/client';
 import type { WatchEvent, WatchResponse } from '../../../src/history';
-import { keyIn, historyRevision, type StoreScope } from '../../targets/storeScope';
+import { keyIn, historyRevision, type StoreScope } from '../../cluster/targets/storeScope';
 
 export type StreamResponse = Parameters<WatchHandlers['onResponse']>[0];
 

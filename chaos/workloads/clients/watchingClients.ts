@@ -8,9 +8,9 @@ import {
 } from '../../../src/etcd/client';
 import type { WatchRequest, WatchResponse, HistoryRecorder, WatchLog } from '../../../src/history';
 import type { Random } from '../../time/random';
-import { storeClient } from '../../targets/storeClient';
-import { rangeOfScope, revisionInStore, type StoreScope } from '../../targets/storeScope';
-import type { Member, StoreAccess } from '../../targets/target';
+import { storeClient } from '../../cluster/targets/storeClient';
+import { rangeOfScope, revisionInStore, type StoreScope } from '../../cluster/targets/storeScope';
+import type { Member, StoreAccess } from '../../cluster/targets/target';
 import type { StreamResponse } from './watchShapes';
 
 /** What writing and watching clients both need. */

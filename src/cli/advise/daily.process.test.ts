@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createServer as createTlsServer } from 'node:tls';
-import { makeCertificates } from '../../../chaos/targets/certificates';
+import { makeCertificates } from '../../../chaos/cluster/targets/certificates';
 import { certificatesOf } from './certificates';
 
 const PROGRAM = join(__dirname, '../../../dist/src/cli/main.js');

@@ -2,14 +2,14 @@
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
-import { etcdProcess } from '../../../chaos/targets/etcdProcess';
+import { etcdProcess } from '../../../chaos/cluster/targets/processes/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
 import { clientOf } from '../../../chaos';
 import { MaintenanceService } from '../../api';
 import type { EtcdClient } from '../../etcd/client';
 import { StoreUnreachable } from '../advise/members';
 import { observe } from '../advise/observe';
-import { programEnvironment } from '../../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 
 const baseOptions = { seconds: 1, memoryLimitBytes: 2 ** 33, signal: new AbortController().signal };
 

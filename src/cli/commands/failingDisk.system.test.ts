@@ -3,9 +3,9 @@
  * the others must keep serving. The leader must log the file name, and recover once its disk does.
  */
 import { readFileSync } from 'node:fs';
-import type { RunningCluster } from '../../../chaos/targets/target';
-import { loopDiskSkipReason } from '../../../chaos/targets/loopDisk';
-import { referenceProcess } from '../../../chaos/targets/referenceProcess';
+import type { RunningCluster } from '../../../chaos/cluster/targets/target';
+import { loopDiskSkipReason } from '../../../chaos/cluster/targets/processes/loopDisk';
+import { referenceProcess } from '../../../chaos/cluster/targets/processes/referenceProcess';
 import { waitFor } from '../../../chaos/time/wait';
 import { EtcdClient } from '../../etcd/client';
 import { untilOk } from '../../reference/server/testing/memberCluster';

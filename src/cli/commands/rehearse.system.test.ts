@@ -14,12 +14,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clientOf } from '../../../chaos';
 import { unshareCommand } from '../../../chaos/rehearsal/sealedNetwork';
-import { etcdProcess, findOnPath } from '../../../chaos/targets/etcdProcess';
-import { versionOf } from '../../../chaos/targets/binaryVersions';
+import { etcdProcess, findOnPath } from '../../../chaos/cluster/targets/processes/etcdProcess';
+import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
 import { waitFor } from '../../../chaos/time/wait';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
-import { programEnvironment } from '../../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 
 const PROGRAM = join(__dirname, '../../../dist/src/cli/main.js');
 

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../chaos/targets/freePorts';
+import { freePorts } from '../../../chaos/cluster/targets/network/freePorts';
 import { ClusterService, MaintenanceService } from '../../api';
 import { EtcdClient } from '../../etcd/client';
 import { untilOk } from '../../reference/server/testing/memberCluster';

@@ -1,6 +1,6 @@
 /** Parses `--from` and `--to`. Unlike `--target`, they name only etcd binaries. */
-import { versionOf } from '../../../chaos/targets/binaryVersions';
-import { findOnPath } from '../../../chaos/targets/etcdProcess';
+import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
+import { findOnPath } from '../../../chaos/cluster/targets/processes/etcdProcess';
 import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
 import { Mistake } from '../usage/mistake';
 import { canonicalTarget } from '../verify/targetSpelling';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 
 import { drill } from '../../../chaos/rehearsal/drill/drill';
-import { restoreToolFor } from '../../../chaos/rehearsal/restore';
-import { versionOf } from '../../../chaos/targets/binaryVersions';
-import { findBinary } from '../../../chaos/targets/etcdProcess';
+import { restoreToolFor } from '../../../chaos/cluster/restore';
+import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
+import { findBinary } from '../../../chaos/cluster/targets/processes/etcdProcess';
 import type { CliInvocation } from '../../../reports';
 import { DRILL_TARGET, timedSteps, type DrillFigures } from '../../../reports/result/drills';
 import { writeAtomically } from '../../base/runtime/writeAtomically';

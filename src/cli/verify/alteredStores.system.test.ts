@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { planText } from '../../../chaos/plans/format/planFile';
-import { programEnvironment } from '../../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 import { clusterFileOf } from '../../../chaos/testing/alteredStores/clusterFile';
 import type { ApiTable, RunReport } from '../../../reports';
 import { op } from '../../history';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 
 import { apiServerTest, runUnderFaults } from '../../../chaos';
 import { startShapeStore } from '../../../chaos/apiserver/testing/shapeStore';
-import { ROOTED_KEY } from '../../../chaos/targets/storeInUse/footprint';
+import { ROOTED_KEY } from '../../../chaos/cluster/targets/live/footprint';
 import { EtcdClient, FROM_KEY } from '../../etcd/client';
 import { checkApiServerOption, type ApiServerFlags } from './apiServerOption';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { planText } from '../../../chaos/plans/format/planFile';
-import { programEnvironment } from '../../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 
 const MAIN = join(__dirname, '../../../dist/src/cli/main.js');
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-binary-'));

@@ -2,10 +2,10 @@
 import { existsSync, statSync } from 'node:fs';
 
 import { makeTarget, type TargetChoice } from '../../../chaos';
-import { TargetError } from '../../../chaos/targets/target';
-import { printsEtcdVersion } from '../../../chaos/targets/binaryVersions';
-import { findBinary, findOnPath } from '../../../chaos/targets/etcdProcess';
-import { withoutUsers } from '../../../chaos/targets/makeTarget';
+import { TargetError } from '../../../chaos/cluster/targets/target';
+import { printsEtcdVersion } from '../../../chaos/cluster/targets/processes/binaryVersions';
+import { findBinary, findOnPath } from '../../../chaos/cluster/targets/processes/etcdProcess';
+import { withoutUsers } from '../../../chaos/cluster/targets/makeTarget';
 import type { Task } from '../../base/runtime/command/interrupt';
 import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
 import { scratchDirectory } from '../scratchDirectory';

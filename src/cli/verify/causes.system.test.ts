@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { faults, runChaos, workloads, type ChaosResult } from '../../../chaos';
-import { clusterFromFile } from '../../../chaos/targets/clusterFile/clusterFile';
+import { clusterFromFile } from '../../../chaos/cluster/targets/clusterFile/clusterFile';
 import { diagnose, type PropertyResult } from '../../../reports';
 import { smallDefects, type SmallDefect } from '../../../chaos/testing/faultyStores/smallDefects';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { workloads } from '../../../chaos';
 import { runScenarioList, runSuite, workloadTests } from '../../../chaos/run/testing/parts';
 import { underFaults } from '../../../chaos/runners/underFaults';
-import { endpoints } from '../../../chaos/targets/endpoints';
+import { endpoints } from '../../../chaos/cluster/targets/live/endpoints';
 import { catalogue } from '../../../models/rules/catalogue';
 import { overallVerdict } from '../../../reports';
 import { readHistory } from '../../history';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { Random, reportOf, runChaos, workloadNames, workloads } from '../../../chaos';
 import { checkRequests } from '../../../chaos/searches/requests/requests';
-import { endpoints } from '../../../chaos/targets/endpoints';
+import { endpoints } from '../../../chaos/cluster/targets/live/endpoints';
 import { describeSearch } from '../../../properties/setup/describeSearch';
 import { propertyRuns } from '../../../properties/setup/propertyRuns';
 import { writeReports } from '../../../reports';

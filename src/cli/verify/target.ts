@@ -9,7 +9,7 @@ import {
   type MemberRuntime,
   type TargetChoice,
 } from '../../../chaos';
-import { readClientTls } from '../../../chaos/targets/clusterFile/clientTls';
+import { readClientTls } from '../../../chaos/cluster/targets/clusterFile/clientTls';
 import { requireMemberProcesses } from '../platform';
 import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
 import { canonicalTarget, endpointsIn } from './targetSpelling';

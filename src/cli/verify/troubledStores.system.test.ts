@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { programEnvironment } from '../../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 import type { ApiTable, RunReport } from '../../../reports';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { packageDirectory } from '../../base/runtime/packageDirectory';

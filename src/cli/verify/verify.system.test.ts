@@ -13,7 +13,7 @@ import { simulationCheck } from '../../simulator/sweep/simulationCheck';
 import { readHistory } from '../../history';
 import { runWithReport, type FinishedRun } from '../runWithReport';
 import { parseTarget } from './target';
-import { childrenOf, commandLine } from '../../../chaos/targets/processTable';
+import { childrenOf, commandLine } from '../../../chaos/cluster/targets/processes/processTable';
 
 let runsDirectory: string;
 let result: FinishedRun;

@@ -7,7 +7,7 @@ import { op } from '../../history';
 import { EtcdClient } from './etcdClient';
 import { failure, type Ok, type RequestOutcome } from './outcome';
 import { FROM_KEY, namespaceOf, prefixEnd, toBuffer, toText } from './keys';
-import { freePorts } from '../../../chaos/targets/freePorts';
+import { freePorts } from '../../../chaos/cluster/targets/network/freePorts';
 import { EtcdProcess, etcdVersion } from './testing/etcdProcess';
 import { withProgram } from './testing/withProgram';
 import type { WatchEnd, WatchStream } from './watchStream';

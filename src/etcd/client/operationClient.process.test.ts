@@ -2,7 +2,7 @@
 import { EtcdClient } from './etcdClient';
 import { OperationError, type Vocabulary } from './operation';
 import { OperationClient } from './operationClient';
-import { freePorts } from '../../../chaos/targets/freePorts';
+import { freePorts } from '../../../chaos/cluster/targets/network/freePorts';
 import { EtcdProcess, etcdVersion } from './testing/etcdProcess';
 import { withProgram } from './testing/withProgram';
 

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../chaos/targets/freePorts';
+import { freePorts } from '../../../chaos/cluster/targets/network/freePorts';
 import { EtcdClient } from '../../etcd/client';
 import { withProgram } from '../../etcd/client/testing/withProgram';
 import { MemberCluster, untilOk } from './testing/memberCluster';

@@ -82,8 +82,8 @@ function chaosBlocks(): readonly string[] {
     'Without `binary`, `image`, `command` or `cluster`, the test runs on the reference store.',
     optionTable([
       ...membersOf(file, 'StoreOptions'),
-      ...membersOf('chaos/targets/setupSchema.ts', 'PortLayout'),
-      ...membersOf('chaos/targets/customStore.ts', 'CustomApi'),
+      ...membersOf('chaos/cluster/targets/setupSchema.ts', 'PortLayout'),
+      ...membersOf('chaos/cluster/targets/customStore.ts', 'CustomApi'),
       ...membersOf(file, 'ClusterOptions'),
     ]),
     '### The test cluster',

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { containerAbilities } from '../../../chaos/targets/abilities';
+import { containerAbilities } from '../../../chaos/cluster/targets/abilities';
 import { expectGeneratedPage } from '../generatedPage';
 import { checksPage } from './checksPage';
 import { ROOT } from './declarations';

@@ -186,7 +186,7 @@ function scenarioBlocks(): readonly string[] {
 }
 
 function faultTable(): string {
-  const declarations = filesIn('chaos/faults', /[a-z]Faults\.ts$/).flatMap((file) =>
+  const declarations = filesIn('chaos/cluster/faults', /[a-z]Faults\.ts$/).flatMap((file) =>
     exportsOf(file).map((name) => declarationOf(file, name)),
   );
   const byName = new Map(declarations.map((declaration) => [nameOf(declaration), declaration]));
@@ -204,7 +204,9 @@ function faultTable(): string {
 
 /** Lists the capabilities that only some clusters have; a doc comment says which clusters. */
 function capabilityTable(): string {
-  const restricted = membersOf('chaos/targets/target.ts', 'capabilities').filter(optionalDocOf);
+  const restricted = membersOf('chaos/cluster/targets/target.ts', 'capabilities').filter(
+    optionalDocOf,
+  );
   const rows = [...groupBy(restricted, docOf)].map(([doc, group]) => [
     codeList(group.map(nameOf)),
     doc,

@@ -1,7 +1,7 @@
 /** Steers an election: only the chosen candidates can campaign, and other traffic is dropped. */
 import { listed } from '../../../../src/base/helpers/words';
-import { resumePaused } from '../../../faults/healing';
-import type { RaftMessage } from '../../../targets/intercepted';
+import { resumePaused } from '../../../cluster/faults/healing';
+import type { RaftMessage } from '../../../cluster/targets/intercepted';
 import type { Testbed } from '../testbed';
 import type { MessageAction, Network } from './network';
 

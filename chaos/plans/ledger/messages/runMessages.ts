@@ -3,7 +3,7 @@
  * winner in time, the plan goes on, and only the checks afterwards decide.
  */
 import { counted, listed } from '../../../../src/base/helpers/words';
-import { resumePaused } from '../../../faults/healing';
+import { resumePaused } from '../../../cluster/faults/healing';
 import type { Random } from '../../../time/random';
 import { faultsAtMessages } from '../../faults/shapes';
 import type { Step, StepOf } from '../../format/plan';

@@ -1,4 +1,4 @@
-import type { MessageFields, MessageKind } from '../../../targets/intercepted';
+import type { MessageFields, MessageKind } from '../../../cluster/targets/intercepted';
 import { WireRules } from './wireRules';
 
 function message(kind: MessageKind, route: string, term: number, more = {}): MessageFields {

@@ -6,7 +6,7 @@
  * the observation began, they give it the benefit of the doubt.
  */
 import { findingOf, type FindingKind } from '../../../../models';
-import type { MessageFields } from '../../../targets/intercepted';
+import type { MessageFields } from '../../../cluster/targets/intercepted';
 import type { ProvenFinding } from '../../../stage';
 
 function safetyRule(kind: string, failureTitle: string): FindingKind {

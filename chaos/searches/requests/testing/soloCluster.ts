@@ -9,7 +9,7 @@ import {
 import { SoloBackend } from '../../../../src/reference/server/services/testing/soloBackend';
 import type { MakeCluster } from '../../../stage';
 import { stubCluster, stubStatus } from '../../../stage/testing';
-import type { Capability, RunningCluster, UnexpectedExit } from '../../../targets/target';
+import type { Capability, RunningCluster, UnexpectedExit } from '../../../cluster/targets/target';
 import { pause } from '../../../time/wait';
 
 export interface SoloDefects {

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../../chaos/targets/freePorts';
+import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
 import { exitCodes } from './exitCodes';
 
 const ROOT = join(__dirname, '../../../..');

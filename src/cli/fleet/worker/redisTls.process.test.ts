@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
 import { createServer } from 'node:tls';
 
-import { makeCertificates } from '../../../../chaos/targets/certificates';
+import { makeCertificates } from '../../../../chaos/cluster/targets/certificates';
 import { requireTrusted } from './redisTls';
 
 it('the Redis TLS check rejects an unknown CA with a hint, and hides the password', async () => {

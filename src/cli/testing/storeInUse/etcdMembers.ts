@@ -9,8 +9,8 @@ import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
 
-import { freePorts } from '../../../../chaos/targets/freePorts';
-import { programEnvironment } from '../../../../chaos/targets/programEnvironment';
+import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
+import { programEnvironment } from '../../../../chaos/cluster/targets/processes/programEnvironment';
 
 const MEMBER_COUNT = 3;
 const READY_LIMIT_MS = 60_000;

@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 
 import { runLiveClusterCase, liveClusterCases, type LiveClusterCase } from './cases';
 import { variants } from './variants';
-import { programEnvironment } from '../../../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../../../chaos/cluster/targets/processes/programEnvironment';
 
 const BINARY = process.env['ETCD_BINARY'] ?? 'etcd';
 

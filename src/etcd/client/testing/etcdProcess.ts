@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { freePorts } from '../../../../chaos/targets/freePorts';
-import { programEnvironment } from '../../../../chaos/targets/programEnvironment';
+import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
+import { programEnvironment } from '../../../../chaos/cluster/targets/processes/programEnvironment';
 
 /** Maximum time for a signal to take effect. */
 const SIGNAL_LIMIT_MS = 10_000;

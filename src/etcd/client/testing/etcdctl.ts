@@ -1,6 +1,6 @@
 /** Runs etcdctl from PATH in tests, either to completion or in the background. */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { programEnvironment } from '../../../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../../../chaos/cluster/targets/processes/programEnvironment';
 
 export interface EtcdctlRun {
   /** The exit code; -1 if the process was killed by a signal. */

@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EtcdClient } from '../../../etcd/client';
-import { freePorts } from '../../../../chaos/targets/freePorts';
+import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
 import { queryPeer } from '../../transport/peerQuery';
 import { ConfigError, parseCluster } from '../config/clusterConfig';
 import { Logger } from '../config/logger';

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../../chaos/targets/freePorts';
+import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
 import { EtcdClient } from '../../../etcd/client';
 import { parseCluster } from '../config/clusterConfig';
 import { Logger } from '../config/logger';

@@ -17,7 +17,7 @@ import { Logger } from '../config/logger';
 import { restoreMember } from '../assembly/restoring';
 import { SavedSnapshotError } from './savedSnapshot';
 import { MemberCluster, untilOk } from '../testing/memberCluster';
-import { programEnvironment } from '../../../../chaos/targets/programEnvironment';
+import { programEnvironment } from '../../../../chaos/cluster/targets/processes/programEnvironment';
 
 const silentLogger = new Logger(
   'error',

@@ -1,7 +1,7 @@
 /** A cluster of real in-process members, on free loopback ports and in a test directory. */
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import { freePorts } from '../../../../chaos/targets/freePorts';
+import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
 import { parseCluster } from '../config/clusterConfig';
 import type { DriverOptions } from '../../member/driverOptions';
 import { Logger } from '../config/logger';

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EtcdClient } from '../../../etcd/client';
-import { freePorts } from '../../../../chaos/targets/freePorts';
+import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
 
 const PROGRAM = join(__dirname, '../../../../dist/src/cli/main.js');
 /** The unit of `ulimit -f`. */

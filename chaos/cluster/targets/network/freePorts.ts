@@ -1,0 +1,87 @@
+/**
+ * Picks ports for members. "Port 0" would yield an ephemeral port, which an outgoing connection
+ * could take while a killed member is down, so that it could never restart. Ports therefore come
+ * from below the ephemeral range, and each is tested with a real bind.
+ *
+ * Other workers and other runs pick ports too. The range is therefore divided into blocks, and a
+ * process reserves a block by listening on its first port. The kernel frees it if the process dies.
+ */
+import { randomInt } from 'node:crypto';
+import { createServer, type Server } from 'node:net';
+
+import { TargetError } from '../target';
+import { tryReadFile } from '../../../../src/base/runtime/systemFiles';
+
+const PORT_MIN = 12_000;
+const EPHEMERAL_MIN_DEFAULT = 32_768;
+const BLOCK_SIZE = 16;
+/** The range has about 1,300 blocks, so this many failed attempts mean a real problem. */
+const TRIES_MAX = 200;
+
+/** The ports handed out last. Their member may be down, so another cluster must not get them. */
+const recentPorts = new Set<number>();
+/** The share of the range that is held back in this way. */
+const RECENT_SHARE = 0.1;
+
+/** Returns the first ephemeral port, or the usual default if the system does not report it. */
+function ephemeralMin(): number {
+  const first = Number.parseInt(tryReadFile('/proc/sys/net/ipv4/ip_local_port_range') ?? '', 10);
+  return first > PORT_MIN + 1_000 ? first : EPHEMERAL_MIN_DEFAULT;
+}
+
+function tryListen(port: number): Promise<Server | undefined> {
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', () => resolve(undefined));
+    server.listen({ port, host: '127.0.0.1', exclusive: true }, () => resolve(server.unref()));
+  });
+}
+
+async function canBind(port: number): Promise<boolean> {
+  const server = await tryListen(port);
+  if (server !== undefined) await new Promise((resolve) => server.close(resolve));
+  return server !== undefined;
+}
+
+/** Ports on 127.0.0.1 that no other process or reservation gets until this one is disposed. */
+export class PortReservation implements Disposable {
+  private readonly guards: Server[] = [];
+
+  /** Returns distinct free ports. Callers must retry if an unrelated program takes one. */
+  async take(count: number): Promise<readonly number[]> {
+    const portEnd = ephemeralMin();
+    const ports: number[] = [];
+    for (let tries = 0; ports.length < count; tries += 1) {
+      if (tries >= TRIES_MAX) {
+        throw new TargetError(
+          'notReady',
+          `found ${ports.length} of ${count} free ports in ${PORT_MIN}..${portEnd - 1} ` +
+            `after ${TRIES_MAX} tries`,
+        );
+      }
+      const blockCount = Math.floor((portEnd - PORT_MIN) / BLOCK_SIZE);
+      const first = PORT_MIN + BLOCK_SIZE * randomInt(blockCount);
+      const guard = await tryListen(first);
+      if (guard === undefined) continue;
+      this.guards.push(guard);
+      for (let port = first + 1; port < first + BLOCK_SIZE && ports.length < count; port += 1) {
+        if (recentPorts.has(port)) continue;
+        recentPorts.add(port);
+        if (recentPorts.size > RECENT_SHARE * (portEnd - PORT_MIN))
+          recentPorts.delete(recentPorts.values().next().value!);
+        if (await canBind(port)) ports.push(port);
+      }
+    }
+    return ports;
+  }
+
+  [Symbol.dispose](): void {
+    for (const guard of this.guards.splice(0)) guard.close();
+  }
+}
+
+/** Returns distinct free ports without reserving them, for a program that binds them at once. */
+export async function freePorts(count: number): Promise<readonly number[]> {
+  using reservation = new PortReservation();
+  return await reservation.take(count);
+}

@@ -1,0 +1,34 @@
+/** Assigns addresses on this machine to the members and helpers of a cluster of processes. */
+import type { NamedPorts } from '../addresses';
+import type { CustomStoreOptions } from '../customStore';
+import type { PortReservation } from '../network/freePorts';
+import type { MemberLocation, Role } from '../memberSetup';
+
+const PROXY_HOST = '127.0.0.1';
+/** Where members listen if their proxies have the same port numbers. Linux routes all of 127/8. */
+export const SECOND_HOST = '127.0.0.2';
+
+export async function locateProcesses(
+  roles: readonly Role[],
+  { ports: names = [], singlePort, samePorts }: CustomStoreOptions,
+  { hasProxies, hasSocks }: { readonly hasProxies: boolean; readonly hasSocks: boolean },
+  reservation: PortReservation,
+): Promise<readonly MemberLocation[]> {
+  const hasProxyPorts = hasProxies && !samePorts;
+  const countEach = 2 + (1 + names.length) * (hasProxyPorts ? 2 : 1);
+  const numbers = [...(await reservation.take(roles.length * countEach))];
+  const next = (): number => numbers.pop()!;
+  const nextNamed = (): NamedPorts => Object.fromEntries(names.map((name) => [name, next()]));
+  return roles.map((role) => {
+    const clientPort = next();
+    const peerPort = singlePort ? clientPort : next();
+    const ports = nextNamed();
+    const proxies = hasProxyPorts
+      ? { port: next(), ports: nextNamed() }
+      : { port: peerPort, ports };
+    const host = hasProxies && samePorts ? SECOND_HOST : PROXY_HOST;
+    const advertised = { host: PROXY_HOST, ...proxies };
+    const socksPort = hasSocks ? next() : undefined;
+    return { ...role, host, clientPort, peerPort, ports, advertised, socksPort };
+  });
+}
