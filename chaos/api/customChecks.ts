@@ -1,10 +1,10 @@
 /** Checks the history of custom clients against their model, and says how to repeat that check. */
 import { join } from 'node:path';
 
-import { checkerRuntime, modelCheckResult } from '../checks/linearizable';
-import { ruleCheckResult } from '../checks/ruleCheckResult';
-import { ruleCheckResults } from '../checks/rules';
-import { chaosDefaults } from '../runners/options';
+import { checkerRuntime, modelCheckResult } from '../stage/checks/linearizable';
+import { ruleCheckResult } from '../stage/checks/ruleCheckResult';
+import { ruleCheckResults } from '../stage/checks/rules';
+import { chaosDefaults } from '../stage/options';
 import type { Stage } from '../stage';
 import {
   builtInModelLike,

@@ -4,10 +4,15 @@
  * Invariant: a call that throws or never returns has an unknown outcome, unless it threw `Refused`.
  * Any other error in a step is a bug in the test, and fails the test.
  */
-import { checkExercised } from '../checks/exercised';
-import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
+import { checkExercised } from '../stage/checks/exercised';
+import {
+  checkAlive,
+  checkHealed,
+  isDownAfterCrash,
+  markOutageSymptoms,
+} from '../stage/checks/recovery';
 import { ResponsiveTime } from '../time/clock';
-import { chaosDefaults } from '../runners/options';
+import { chaosDefaults } from '../stage/options';
 import { Undecided, type Stage } from '../stage';
 import { disablingCrash } from '../stage/liveness';
 import { memberAddressOf } from '../cluster/targets/customStore';

@@ -1,7 +1,7 @@
 /** Builds the report and error details of a failed test: unhealed faults, last steps and logs. */
 import { inspect, stripVTControlCharacters, types } from 'node:util';
 
-import { crashFinding, crashOf } from '../checks/crash';
+import { crashFinding, crashOf } from '../stage/checks/crash';
 import { relocated, reportOf } from '../run/report';
 import { MemberCrash, type Stage } from '../stage';
 import { membersAndHelpers } from '../cluster/targets/target';

@@ -12,7 +12,7 @@ export type { Capability, RunningCluster } from '../cluster/targets/target';
 export type { HelperOptions } from '../cluster/targets/customStore';
 export type { Address, MemberInfo } from '../cluster/targets/addresses';
 export type { MemberSetup } from '../cluster/targets/memberSetup';
-export type { Workload } from '../workloads';
+export type { Workload } from '../stage/workloads';
 export { Refused } from '../../src/property/methods';
 export { assertHolds, chaosMatchers } from './matcher';
 export type { ChaosMatchers, RuleHistory, Rules } from './matcher';

@@ -5,7 +5,7 @@
 import { inspect } from 'node:util';
 
 import type { MemberInfo } from '../cluster/targets/addresses';
-import { MEMORY_UNMEASURABLE_REASON } from '../checks/memory';
+import { MEMORY_UNMEASURABLE_REASON } from '../stage/checks/memory';
 import type { Fault } from '../cluster/faults/fault';
 import { healEverything, healLinks } from '../cluster/faults/healing';
 import type { Random } from '../time/random';
@@ -19,7 +19,7 @@ import {
   type MemberState,
   type RunningCluster,
 } from '../cluster/targets/target';
-import { workloads, type Workload } from '../workloads';
+import { workloads, type Workload } from '../stage/workloads';
 import { requireEvidence } from '../../reports';
 import type { EtcdClient } from '../../src/etcd/client';
 import type { History, HistoryRecorder } from '../../src/history';

@@ -1,5 +1,5 @@
 /** Tracks a test's running steps and check results, for its final checks and failure message. */
-import { crashOf, describeCrash } from '../checks/crash';
+import { crashOf, describeCrash } from '../stage/checks/crash';
 import { MemberCrash, type Stage } from '../stage';
 import { pause } from '../time/wait';
 import type { CheckResult } from '../../reports';

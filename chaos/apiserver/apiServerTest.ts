@@ -8,12 +8,17 @@ import {
   type CheckResult,
 } from '../../reports';
 import type { HistoryRecorder } from '../../src/history';
-import { skippedFaults } from '../checks/checkChaosRun';
-import { checkExercised } from '../checks/exercised';
-import { checkAlive, checkHealed, isDownAfterCrash, markOutageSymptoms } from '../checks/recovery';
-import { ruleCheckResults } from '../checks/rules';
+import { skippedFaults } from '../stage/checks/checkChaosRun';
+import { checkExercised } from '../stage/checks/exercised';
+import {
+  checkAlive,
+  checkHealed,
+  isDownAfterCrash,
+  markOutageSymptoms,
+} from '../stage/checks/recovery';
+import { ruleCheckResults } from '../stage/checks/rules';
 import { missingCapabilities, type Fault } from '../cluster/faults/fault';
-import type { ChaosOptions } from '../runners/options';
+import type { ChaosOptions } from '../stage/options';
 import type { ClusterTest, Stage } from '../stage';
 import { describeExit } from '../cluster/targets/logs/exitReason';
 import { pause, waitFor } from '../time/wait';

@@ -7,7 +7,7 @@ import { findingKinds, findingOf, type Finding } from '../../models';
 import { failed, writeNights } from '../../reports';
 import type { Trial } from '../../reports/result/changes';
 import { writeJson } from '../../reports/write/json';
-import { crashFinding } from '../checks/crash';
+import { crashFinding } from '../stage/checks/crash';
 import { noRuns } from '../plans/triage/rates';
 import { emptyReport } from '../run/report';
 import { withComparison } from './results';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { TargetReport } from '../../reports';
 import { isInternalError } from '../../src/base/helpers/internalError';
 import { UsageError } from '../../src/base/runtime/command/usageError';
-import type { ProfileName } from '../workloads/profile';
+import type { ProfileName } from '../stage/workloads/profile';
 import { runTest, type MakeCluster } from '../stage';
 import { Ground } from '../plans/run/ground';
 import { survey, type Survey } from '../plans/draw/survey';

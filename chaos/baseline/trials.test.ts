@@ -2,7 +2,7 @@
 import { findingKinds, findingOf, type Finding } from '../../models';
 import { failed, overallVerdict, passed, type PropertyResult } from '../../reports';
 import { op } from '../../src/history';
-import { crashFinding } from '../checks/crash';
+import { crashFinding } from '../stage/checks/crash';
 import { planText } from '../plans/format/planFile';
 import type { Side } from '../run/sides';
 import { skippedTest } from '../run/test';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { requireEvidence, type CheckResult, type Series } from '../../reports';
 import { sum } from '../../src/base/helpers/lists';
-import type { ChaosResult } from '../runners/options';
+import type { ChaosResult } from '../stage/options';
 import { runTest, stoppedResult, type ClusterTest, type MakeCluster, type Stage } from '../stage';
 import { cpuTimeMs } from '../stage/gauges/cpuTime';
 import { compareFigures, storeMetricsOf, type StoreMetrics } from './figures';

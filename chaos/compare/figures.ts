@@ -3,7 +3,7 @@ import { defineCheck } from '../../models';
 import { median } from '../../models/memory';
 import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { sum } from '../../src/base/helpers/lists';
-import type { ChaosResult } from '../runners/options';
+import type { ChaosResult } from '../stage/options';
 import { samplesIn } from '../stage/gauges/memorySampler';
 import { decided } from '../runners/scenario';
 import { PAIRS_MIN, ratioOf, type Ratio } from './ratio';

@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { withKnown } from '../../reports';
 import { changeSections } from '../../reports/result/changeText';
-import { crashFinding } from '../checks/crash';
+import { crashFinding } from '../stage/checks/crash';
 import type { Build } from '../run/build';
 import { Undecided, Unsupported } from '../stage';
 import { Random } from '../time/random';

@@ -5,7 +5,7 @@
  * stored records. Whoever changes what a part does or observes must rename what that affects.
  */
 import type { OpenedBuild } from '../baseline/openBuild';
-import { crashesIn, crashFinding, crashOf, crashSignature } from '../checks/crash';
+import { crashesIn, crashFinding, crashOf, crashSignature } from '../stage/checks/crash';
 import type { Plan } from '../plans/format/plan';
 import type { MakeCluster, ProvenFinding } from '../stage';
 import { crashExcerpt } from '../cluster/targets/logs/exitReason';

@@ -13,7 +13,7 @@ import { writePlan } from '../plans/format/planFile';
 import { numbered } from '../plans/search/results';
 import { signatureOfRow } from '../validate/results';
 import { rowsOf } from '../validate/rows';
-import type { ProfileName } from '../workloads/profile';
+import type { ProfileName } from '../stage/workloads/profile';
 import { checksumOf, type Change } from './changes';
 import type { ComparedRecords } from './compareRecords';
 

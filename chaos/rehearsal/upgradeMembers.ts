@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 
 import type { EtcdClient } from '../../src/etcd/client';
-import { SteadyWriter } from '../workloads/clients/steadyWriter';
+import { SteadyWriter } from '../stage/workloads/clients/steadyWriter';
 import { clientOf } from '../cluster/targets/storeClient';
 import type { MemberVersions, RunningCluster } from '../cluster/targets/target';
 import {

@@ -4,7 +4,7 @@ import { API_SERVER_TEST_NAME, apiServerTest } from '../apiserver/apiServerTest'
 import { openBuild } from '../baseline/openBuild';
 import { faultsFor } from '../cluster/faults/faults';
 import type { RecordedBuild } from '../record/recorder';
-import type { ChaosOptions, ChaosResult } from '../runners/options';
+import type { ChaosOptions, ChaosResult } from '../stage/options';
 import { runScenario, type ScenarioOptions, type ScenarioRun } from '../runners/runScenario';
 import type { Scenario } from '../runners/scenario';
 import type { runSituation } from '../runners/situationRun';
@@ -15,7 +15,7 @@ import { checkRequests, type RequestsOptions } from '../searches/requests/reques
 import { hasTag, type MakeCluster } from '../stage';
 import { makeTarget, withoutUsers, type TargetChoice } from '../cluster/targets/makeTarget';
 import { clustersOf, validateFully, type ValidateOptions } from '../validate/validate';
-import { workloads } from '../workloads';
+import { workloads } from '../stage/workloads';
 
 export interface WorkloadOptions extends Omit<ChaosOptions, 'target' | 'workload' | 'faults'> {
   /** Default 3. */

@@ -1,8 +1,8 @@
 /** Every test that `verify` and `chaos` can run, with its name and its usual amount of work. */
 import { API_SERVER_TEST_NAME } from '../apiserver/apiServerTest';
 import { faults } from '../cluster/faults/faults';
-import { chaosDefaults, OPERATIONS_MIN } from '../runners/options';
-import { profiles, type ProfileName } from '../workloads/profile';
+import { chaosDefaults, OPERATIONS_MIN } from '../stage/options';
+import { profiles, type ProfileName } from '../stage/workloads/profile';
 import { scenarioOf, type Scenario } from '../runners/scenario';
 import { underFaults } from '../runners/underFaults';
 import { CASES_DEFAULT, EXPLORE } from '../searches/explore/explore';
@@ -11,7 +11,7 @@ import { scenarios, situations } from '../suite';
 import { quickMemory } from '../suite/resources/memory';
 import { quickLag } from '../suite/snapshots/lag';
 import { API } from '../validate/results';
-import { workloadNames, workloads } from '../workloads';
+import { workloadNames, workloads } from '../stage/workloads';
 import { REQUESTS, SIMULATION } from './kinds/searches';
 import { SITUATIONS } from './kinds/situations';
 import { WORKLOADS } from './kinds/workloads';

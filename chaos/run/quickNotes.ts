@@ -1,7 +1,7 @@
 /** Says what each step of `verify --quick` has done, and what a full run would add. */
 import { diagnose, groupDigits, overallVerdict, verdictLabels } from '../../reports';
 import { counted, listed } from '../../src/base/helpers/words';
-import { profiles, type ProfileName } from '../workloads/profile';
+import { profiles, type ProfileName } from '../stage/workloads/profile';
 import { needsMinutes } from '../runners/situation';
 import { RANDOM_SEQUENCES } from '../searches/requests/part';
 import { hasTag, isInProfile } from '../stage';

@@ -1,6 +1,6 @@
 /** Tests merging several runs into one report. */
 import { diagnose, type CheckResult, type PropertyResult } from '../../reports';
-import type { ChaosResult } from '../runners/options';
+import type { ChaosResult } from '../stage/options';
 import { reportOf } from './report';
 
 function runOf(name: string, verdict: PropertyResult['verdict'], events: number): ChaosResult {

@@ -10,7 +10,7 @@ import {
   type TargetReport,
 } from '../../reports';
 import { foldRuns, type NamedRun } from '../../reports/verdict/foldRuns';
-import type { ChaosResult } from '../runners/options';
+import type { ChaosResult } from '../stage/options';
 
 export interface ReportOptions {
   readonly title: string;

@@ -1,6 +1,6 @@
 /** Turns the flags of a command into tests. A full run, `--quick` and `chaos` are its presets. */
 import { API_SERVER_TEST_NAME } from '../apiserver/apiServerTest';
-import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../workloads/profile';
+import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../stage/workloads/profile';
 import type { Amount } from '../time/schedule/job';
 import { EXPLORE } from '../searches/explore/explore';
 import { skippedResults } from '../searches/requests/results';

@@ -8,8 +8,8 @@ import {
 } from '../../reports';
 import type { EarlierDefects } from '../plans/triage/earlier';
 import type { Machine } from '../time/machine';
-import type { ChaosResult } from '../runners/options';
-import type { ProfileName } from '../workloads/profile';
+import type { ChaosResult } from '../stage/options';
+import type { ProfileName } from '../stage/workloads/profile';
 import type { Job, Slot } from '../time/schedule/job';
 import { Scheduler } from '../time/schedule/scheduler';
 import type { Validated } from '../validate/validate';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { inconclusive, requireEvidence, type CheckResult } from '../../reports';
 import type { EarlierDefects } from '../plans/triage/earlier';
-import type { ChaosResult } from './options';
+import type { ChaosResult } from '../stage/options';
 import {
   hasTag,
   notRunResult,

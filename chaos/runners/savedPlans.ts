@@ -10,11 +10,11 @@ import type { Outage } from '../../models/controls';
 import { comparisonLines, offendingAt } from '../../reports';
 import { INCIDENTAL } from '../../reports/defects/upstreamIssue';
 import { shortened } from '../../src/base/helpers/words';
-import { crashFinding } from '../checks/crash';
+import { crashFinding } from '../stage/checks/crash';
 import { planAsRun, type CaseResult } from '../plans/run/caseResult';
 import { clusterOptionsFor, transferMsOf } from '../plans/run/needs';
 import type { SearchContext } from '../plans/triage/earlier';
-import { profiles } from '../workloads/profile';
+import { profiles } from '../stage/workloads/profile';
 import {
   hasTag,
   noVerdict,

@@ -7,11 +7,11 @@ import { checkSingleKeys } from '../../models/rules/singleKeys';
 import { comparisonLines } from '../../reports';
 import { isInternalError } from '../../src/base/helpers/internalError';
 import type { Operation } from '../../src/history';
-import { crashFinding, crashOf } from '../checks/crash';
+import { crashFinding, crashOf } from '../stage/checks/crash';
 import type { EarlierDefects } from '../plans/triage/earlier';
 import { Random } from '../time/random';
-import { denial } from '../reproduce/correct';
-import { offenceOfCrash, scriptOf } from '../reproduce/script';
+import { denial } from '../stage/script/correct';
+import { offenceOfCrash, scriptOf } from '../stage/script/script';
 import {
   hasResponse,
   hasTag,

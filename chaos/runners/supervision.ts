@@ -2,7 +2,7 @@
 import { defineCheck, findingKinds, findingOf } from '../../models';
 import { failed, withSteps, type CheckResult } from '../../reports';
 import { MachineBusy } from '../time/clock';
-import { chaosDefaults } from './options';
+import { chaosDefaults } from '../stage/options';
 import type { Stage } from '../stage';
 import type { Liveness } from '../stage/liveness';
 import { Supervisor, type Incident } from '../stage/supervisor';

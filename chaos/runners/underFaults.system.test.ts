@@ -13,7 +13,7 @@ import { commandLine } from '../cluster/targets/processes/processTable';
 import { referenceProcess } from '../cluster/targets/processes/referenceProcess';
 import { describeWithEtcd, quickTimings } from '../testing';
 import { waitUntil } from '../time/wait';
-import { registerWorkload, txnWorkload } from '../workloads';
+import { registerWorkload, txnWorkload } from '../stage/workloads';
 import { runChaos } from './underFaults';
 
 /** Records the pids of a cluster, so that a test can verify that none is left running. */

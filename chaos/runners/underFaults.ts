@@ -5,10 +5,10 @@
 import { asInconclusive, groupDigits, skipped, type CheckResult } from '../../reports';
 import { listed } from '../../src/base/helpers/words';
 import { trustsProgress } from '../../src/etcd/kubernetes';
-import { skippedFaults } from '../checks/checkChaosRun';
+import { skippedFaults } from '../stage/checks/checkChaosRun';
 import { missingCapabilities, type Fault } from '../cluster/faults/fault';
 import type { NemesisPlanOptions } from '../cluster/faults/nemesis';
-import type { ChaosOptions, ChaosProgress, ChaosResult } from './options';
+import type { ChaosOptions, ChaosProgress, ChaosResult } from '../stage/options';
 import {
   notRunResult,
   runTest,
@@ -20,7 +20,7 @@ import {
 } from '../stage';
 import { TargetError, type Cluster } from '../cluster/targets/target';
 import { pause } from '../time/wait';
-import { Quota } from '../workloads/clients/quota';
+import { Quota } from '../stage/workloads/clients/quota';
 import { Supervision } from './supervision';
 
 /** Fault-free time after the last fault, since its damage may show only later. */

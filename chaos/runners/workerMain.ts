@@ -9,7 +9,7 @@ import { Ground, type GroundOptions } from '../plans/run/ground';
 import type { Counterexample } from '../plans/triage/defects';
 import { mayGoPast, observe } from '../plans/triage/replay';
 import { holdOthersWith } from '../time/quiet';
-import { scriptInputs } from '../reproduce/variables';
+import { scriptInputs } from '../stage/script/variables';
 import { OutOfTime } from '../stage';
 import { makeTarget } from '../cluster/targets/makeTarget';
 import { runSituation } from './situationRun';

@@ -17,7 +17,7 @@ import type { Ground, GroundOptions } from '../plans/run/ground';
 import type { Counterexample } from '../plans/triage/defects';
 import type { RunCase } from '../plans/triage/options';
 import { alone } from '../time/quiet';
-import { scriptInputs } from '../reproduce/variables';
+import { scriptInputs } from '../stage/script/variables';
 import { noVerdict, OutOfTime, type RunTestOptions } from '../stage';
 import { withoutUsers, type TargetChoice } from '../cluster/targets/makeTarget';
 import { nodeArgs } from '../cluster/targets/processes/reaper';

@@ -12,7 +12,7 @@ import { referenceProcess } from '../cluster/targets/processes/referenceProcess'
 import { quickTimings } from '../testing';
 import { OutOfTime } from '../time/errors';
 import { pause } from '../time/wait';
-import { registerWorkload } from '../workloads';
+import { registerWorkload } from './workloads';
 import { Supervisor } from './supervisor';
 import { stubCluster } from './testing';
 

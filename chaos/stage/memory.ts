@@ -9,7 +9,7 @@ import {
 } from '../../models/memory';
 import { failed, passed, skipped, type CheckResult, type Series } from '../../reports';
 import { MIB } from '../../src/base/helpers/sizes';
-import { checkMemberMemory } from '../checks/memory';
+import { checkMemberMemory } from './checks/memory';
 import { samplesIn } from './gauges/memorySampler';
 import type { Session } from './session';
 import type { Writer } from './writer';

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 
 import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { describeInternalError, isInternalError } from '../../src/base/helpers/internalError';
-import type { ChaosResult } from '../runners/options';
+import type { ChaosResult } from './options';
 import { OutOfTime } from '../time/errors';
-import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../workloads/profile';
+import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from './workloads/profile';
 import { isNotCapable, unsupportedReason, type Cluster } from '../cluster/targets/target';
 import type { TargetOptions } from '../cluster/targets/makeTarget';
 import { withGracePeriod } from '../time/wait';

@@ -1,8 +1,8 @@
 /** Checks that all members have the same data at every revision. */
 import { defineCheck, findingKinds, findingOf } from '../../models';
 import { failed, passed, type CheckResult } from '../../reports';
-import { compareMembers } from '../checks/readBack/memberComparison';
-import { differingKeys } from '../checks/readBack/memberDifference';
+import { compareMembers } from './checks/readBack/memberComparison';
+import { differingKeys } from './checks/readBack/memberDifference';
 import { wholeStoreScope } from '../cluster/targets/storeScope';
 import { Undecided } from '../time/errors';
 import type { Session } from './session';

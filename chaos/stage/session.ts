@@ -11,9 +11,9 @@ import type {
   RequestOptions,
 } from '../../src/etcd/client';
 import type { HistoryRecorder, Operation } from '../../src/history';
-import { crashOf, describeCrash } from '../checks/crash';
+import { crashOf, describeCrash } from './checks/crash';
 import { untilAllFollowOneLeader } from '../cluster/faults/fault';
-import { chaosDefaults } from '../runners/options';
+import { chaosDefaults } from './options';
 import { Undecided } from '../time/errors';
 import { Random } from '../time/random';
 import { clientOf } from '../cluster/targets/storeClient';

@@ -8,7 +8,7 @@
 import { findingKinds, findingOf, type FindingDetails } from '../../models';
 import { describeInvocation } from '../../reports';
 import { op } from '../../src/history';
-import { crashFinding, crashOf } from '../checks/crash';
+import { crashFinding, crashOf } from './checks/crash';
 import { defineFault } from '../cluster/faults/fault';
 import { startStopped } from '../cluster/faults/healing';
 import { alone } from '../time/quiet';

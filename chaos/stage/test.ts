@@ -1,6 +1,6 @@
 /** The shape of every cluster test: a name, a guarantee, required capabilities and a script. */
 import type { DiskModel } from '../../src/base/disk/crashState';
-import type { ProfileName } from '../workloads/profile';
+import type { ProfileName } from './workloads/profile';
 import type { Turn } from '../time/schedule/job';
 import type { Capability, Cluster } from '../cluster/targets/target';
 import type { TargetChoice, TargetOptions } from '../cluster/targets/makeTarget';

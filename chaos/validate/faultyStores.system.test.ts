@@ -3,7 +3,7 @@
  * and each store that the schema generates changes a row, unless it is listed with a reason.
  */
 import { groupBy } from '../../src/base/helpers/lists';
-import { profileNames, type ProfileName } from '../workloads/profile';
+import { profileNames, type ProfileName } from '../stage/workloads/profile';
 import {
   generatedStores,
   recording,

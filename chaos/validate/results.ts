@@ -6,7 +6,7 @@ import { groupBy } from '../../src/base/helpers/lists';
 import { capitalized } from '../../src/base/helpers/words';
 import { kinds } from '../plans/format/kinds';
 import { numbered } from '../plans/search/results';
-import type { ProfileName } from '../workloads/profile';
+import type { ProfileName } from '../stage/workloads/profile';
 import type { ProvenFinding } from '../stage';
 import type { Row } from './rows';
 import type { Validated } from './validate';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { packageDirectory } from '../../src/base/runtime/packageDirectory';
-import { profileNames } from '../workloads/profile';
+import { profileNames } from '../stage/workloads/profile';
 import { effectsOfRows } from './effects';
 import { rowsOf } from './rows';
 import { sourceOf } from './sources';

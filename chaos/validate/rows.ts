@@ -1,6 +1,6 @@
 /** The rows of the conformance table of each profile, in display order. */
 import type { Category } from '../../models/check';
-import type { ProfileName } from '../workloads/profile';
+import type { ProfileName } from '../stage/workloads/profile';
 import { eventProbes } from './eventProbes';
 import { followerProbes } from './followerProbes';
 import { keyProbes, objectKeyProbes } from './keyProbes';

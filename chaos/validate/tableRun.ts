@@ -7,7 +7,7 @@
 import { groupBy } from '../../src/base/helpers/lists';
 import type { Stage } from '../stage';
 import type { Incident } from '../stage/supervisor';
-import type { ProfileName } from '../workloads/profile';
+import type { ProfileName } from '../stage/workloads/profile';
 import { Attempts } from './attempts';
 import { mayExplain, ownMismatch } from './blame';
 import { kvProbes } from './kvProbes';

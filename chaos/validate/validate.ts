@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { answers, withSteps, type ApiTable, type ApiTableRow } from '../../reports';
 import { KUBERNETES_VERSIONS } from '../../src/etcd/kubernetes';
-import type { ProfileName } from '../workloads/profile';
+import type { ProfileName } from '../stage/workloads/profile';
 import { runTest, type ClusterTest, type MakeCluster, type RunTestOptions } from '../stage';
 import type { Incident } from '../stage/supervisor';
 import { TargetError, type Cluster } from '../cluster/targets/target';

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 
-import { checkChaosRun } from '../../chaos/checks/checkChaosRun';
-import type { MemberFinalState } from '../../chaos/checks/readBack/finalPhase';
+import { checkChaosRun } from '../../chaos/stage/checks/checkChaosRun';
+import type { MemberFinalState } from '../../chaos/stage/checks/readBack/finalPhase';
 import type { Cluster, UnexpectedExit } from '../../chaos/cluster/targets/target';
-import { workloads } from '../../chaos/workloads';
+import { workloads } from '../../chaos/stage/workloads';
 import { packageDirectory, requireEvidence, type CheckResult } from '../../reports';
 import { readHistory, type History } from '../../src/history';
 

@@ -1,7 +1,7 @@
 /** The known.yaml files that earlier versions wrote for an etcd release still name its defects. */
 import { readFileSync } from 'node:fs';
 
-import { formerSignatureOf } from '../../chaos/checks/crash';
+import { formerSignatureOf } from '../../chaos/stage/checks/crash';
 import { kinds } from '../../chaos/plans/format/kinds';
 import { situations } from '../../chaos/suite';
 import type { Defect } from '../../chaos/plans/triage/defects';

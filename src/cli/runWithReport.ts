@@ -9,8 +9,8 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { emptyReport } from '../../chaos';
-import type { Builds } from '../../chaos/reproduce/control';
-import { withScriptRuns } from '../../chaos/reproduce/runScripts';
+import type { Builds } from '../../chaos/stage/script/control';
+import { withScriptRuns } from '../../chaos/stage/script/runScripts';
 import {
   commandLineOf,
   overallVerdict,

@@ -94,7 +94,7 @@ describe('the packed tarball', () => {
     const packaged = files.filter((path) => !/^docs\/(?:example|recipes)\//.test(path));
     expect(packaged.filter((path) => unwanted.test(path) || sources.test(path))).toEqual([]);
     expect(files).toContain('chaos/cluster/targets/fileCalls/gate.pl');
-    expect(files).toContain('chaos/reproduce/helpers.sh');
+    expect(files).toContain('chaos/stage/script/helpers.sh');
     expect(files).toContain('chaos/plans/saved/watch-from-compaction.json');
     expect(files.filter((path) => path.includes('mutants/'))).toEqual([]);
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md', 'package.json']));

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 
 import type { CheckResult } from '../../../reports';
 import { programOutput } from '../../../src/base/runtime/runProgram';
-import { checkAlive, checkHealed, markOutageSymptoms } from '../../checks/recovery';
+import { checkAlive, checkHealed, markOutageSymptoms } from '../../stage/checks/recovery';
 import { resolveAim } from '../../cluster/faults/aim';
 import { defineFault } from '../../cluster/faults/fault';
 import {

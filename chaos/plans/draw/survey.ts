@@ -1,6 +1,6 @@
 /** Finds out what plans may use on a store: from its target, its help, and one request each. */
 import { ROOT_ROLE } from '../../../models/etcd/permissions';
-import { profiles } from '../../workloads/profile';
+import { profiles } from '../../stage/workloads/profile';
 import type { Stage, TestContext } from '../../stage';
 import type { Cluster, FlagChoices } from '../../cluster/targets/target';
 import { suits, type Scope } from './drawPlan';

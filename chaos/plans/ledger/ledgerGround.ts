@@ -10,7 +10,7 @@ import { findingKinds, type Finding } from '../../../models';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { counted } from '../../../src/base/helpers/words';
 import type { DiskModel } from '../../../src/base/disk/crashState';
-import { scriptOf } from '../../reproduce/script';
+import { scriptOf } from '../../stage/script/script';
 import { Stage, Unsupported, type MakeCluster, type ProvenFinding } from '../../stage';
 import { isNotCapable } from '../../cluster/targets/target';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';

@@ -2,7 +2,7 @@
 import { findingKinds, findingOf } from '../../../models';
 import { MIB } from '../../../src/base/helpers/sizes';
 import type { Failure, Ok, RequestOutcome } from '../../../src/etcd/client';
-import { crashFinding, crashOf } from '../../checks/crash';
+import { crashFinding, crashOf } from '../../stage/checks/crash';
 import { membersInState } from '../../cluster/faults/fault';
 import { faults } from '../../cluster/faults/faults';
 import { wipeAll } from '../../cluster/faults/fileCallTrap';

@@ -2,7 +2,7 @@
 import { judgeRules } from '../../../models';
 import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { HistoryRecorder } from '../../../src/history';
-import { counterexampleOf } from '../../checks/ruleCheckResult';
+import { counterexampleOf } from '../../stage/checks/ruleCheckResult';
 import { scriptRules } from '../../stage/recordings';
 import { RequestLog } from '../../stage/requestLog';
 import { CaseFailure, type Failure } from './failure';

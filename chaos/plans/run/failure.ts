@@ -1,8 +1,8 @@
 /** What can go wrong in a case. */
 import { findingKinds, type Crash, type FindingKind } from '../../../models';
 import type { Check } from '../../../models/check';
-import { crashOf, crashSignature, describeCrash } from '../../checks/crash';
-import type { Correct } from '../../reproduce/correct';
+import { crashOf, crashSignature, describeCrash } from '../../stage/checks/crash';
+import type { Correct } from '../../stage/script/correct';
 import type { ProvenFinding } from '../../stage';
 import type { RunningCluster, UnexpectedExit } from '../../cluster/targets/target';
 import type { Panic } from '../../cluster/targets/logs/exitReason';

@@ -11,7 +11,7 @@ import {
   type RangeOutput,
   type RequestOf,
 } from '../../../src/history';
-import { correctOutput } from '../../reproduce/correct';
+import { correctOutput } from '../../stage/script/correct';
 import { Undecided } from '../../stage';
 import { outcomesOf } from './expected';
 import type { Request } from '../format/plan';

@@ -4,7 +4,7 @@ import { describeOutput } from '../../../models/etcd/etcdDescribe';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import type { Namespace } from '../../../src/etcd/client';
 import { kvsOf, leavesOf, type EtcdKeyValue, type EtcdOutput } from '../../../src/history';
-import { correctLease, correctOutput, denial, type Correct } from '../../reproduce/correct';
+import { correctLease, correctOutput, denial, type Correct } from '../../stage/script/correct';
 import { Undecided } from '../../stage';
 import type { Limits } from '../format/flags';
 import { kinds } from '../format/kinds';

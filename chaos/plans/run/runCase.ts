@@ -7,7 +7,7 @@ import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { sum } from '../../../src/base/helpers/lists';
 import { op, type RequestOf } from '../../../src/history';
-import { offenceOfCrash, scriptOf } from '../../reproduce/script';
+import { offenceOfCrash, scriptOf } from '../../stage/script/script';
 import { Undecided } from '../../stage';
 import { readOwnKeys } from '../draw/sequences';
 import type { FeatureName } from '../draw/features';

@@ -1,7 +1,7 @@
 /** The title of a failure, which states what went wrong as far as its symptom proves that. */
 import { rangeOptions } from '../../../src/history';
 import { listed } from '../../../src/base/helpers/words';
-import { crashFinding } from '../../checks/crash';
+import { crashFinding } from '../../stage/checks/crash';
 import { kinds } from '../format/kinds';
 import type { Request } from '../format/plan';
 import type { Difference, Symptom } from '../format/symptoms';

@@ -6,7 +6,7 @@ import { traitsOfMissingPrevious } from '../../../models/rules/missingPrevious';
 import { counted } from '../../../src/base/helpers/words';
 import { covers, type EtcdKeyValue } from '../../../src/history';
 import { reasonIn } from '../../../src/etcd/client';
-import { correctEvents, type Correct } from '../../reproduce/correct';
+import { correctEvents, type Correct } from '../../stage/script/correct';
 import { Undecided } from '../../stage';
 import type { Symptom } from '../format/symptoms';
 import { describePlanned, withoutPadding } from '../format/traits';

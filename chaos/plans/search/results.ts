@@ -17,7 +17,7 @@ import {
 } from '../../../reports';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { counted, listed } from '../../../src/base/helpers/words';
-import { crashFinding } from '../../checks/crash';
+import { crashFinding } from '../../stage/checks/crash';
 import type { Scope } from '../draw/drawPlan';
 import { featureNames } from '../draw/features';
 import { hasFault, type Step } from '../format/plan';

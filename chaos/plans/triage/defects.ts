@@ -5,7 +5,7 @@
 import type { Finding } from '../../../models';
 import type { BuildRuns, Tally } from '../../../models/check';
 import type { Script } from '../../../reports/result/runReport';
-import { panicFields } from '../../checks/crash';
+import { panicFields } from '../../stage/checks/crash';
 import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
 import type { Shown } from '../format/planFile';

@@ -1,5 +1,5 @@
 /** Runs a plan for the triage, and says whether it showed the failure that is sought. */
-import { isSameSite } from '../../checks/crash';
+import { isSameSite } from '../../stage/checks/crash';
 import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
 import { planAsRun, type CaseResult } from '../run/caseResult';

@@ -4,7 +4,7 @@
  * experiment, since its message and its frames identify it.
  */
 import { rankOf } from '../../../models/check';
-import { isSameSite } from '../../checks/crash';
+import { isSameSite } from '../../stage/checks/crash';
 import { settleAll } from '../../time/wait';
 import type { Plan } from '../format/plan';
 import { encode } from '../format/shapes';

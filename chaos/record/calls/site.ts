@@ -5,7 +5,7 @@ import { resolve } from 'node:path';
 import { getOrInsert } from '../../../models/lookups';
 import type * as api from '../../../src/api';
 import { RawClient, type RawCall } from '../../../src/etcd/client/rawClient';
-import { crashesIn } from '../../checks/crash';
+import { crashesIn } from '../../stage/checks/crash';
 import { settable } from '../../plans/format/flags';
 import { inParallel, MemberCrash, Unsupported } from '../../stage';
 import { CertificateAuthority } from '../../cluster/targets/certificates';

@@ -1,6 +1,6 @@
 /** The parts of a record, in the order in which their differences are followed up. */
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
-import type { ProfileName } from '../../workloads/profile';
+import type { ProfileName } from '../../stage/workloads/profile';
 import { basicCallParts, otherCallParts } from '../calls/matrix';
 import type { Part } from '../facts';
 import { certificateParts } from './certificates';

@@ -5,7 +5,7 @@ import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
-import { crashFinding } from '../../checks/crash';
+import { crashFinding } from '../../stage/checks/crash';
 import { plansOf, suits } from '../../plans/draw/drawPlan';
 import type { FeatureName } from '../../plans/draw/features';
 import { objectList } from '../../plans/draw/requests';

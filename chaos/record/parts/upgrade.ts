@@ -3,7 +3,7 @@
  * back. The baseline records this part too, as a rolling restart, which is the control.
  */
 import { isInternalError } from '../../../src/base/helpers/internalError';
-import { crashOf } from '../../checks/crash';
+import { crashOf } from '../../stage/checks/crash';
 import { without } from '../../plans/format/shapes';
 import { Unsupported } from '../../stage';
 import { TemplateError } from '../../cluster/targets/clusterFile/template';

@@ -5,7 +5,7 @@ import {
   type EtcdClient,
   type RequestOutcome,
 } from '../../../src/etcd/client';
-import { crashesIn } from '../../checks/crash';
+import { crashesIn } from '../../stage/checks/crash';
 import { wipeAndRejoin } from '../../cluster/faults/adminFaults';
 import type { Fault } from '../../cluster/faults/fault';
 import { faults } from '../../cluster/faults/faults';

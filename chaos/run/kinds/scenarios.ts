@@ -1,7 +1,7 @@
 /** A scenario as a test. The timed ones share the time that those of a fixed length leave. */
 import { overallVerdict, skipped, verdictLabels } from '../../../reports';
 import { sum } from '../../../src/base/helpers/lists';
-import type { ChaosResult } from '../../runners/options';
+import type { ChaosResult } from '../../stage/options';
 import type { Scenario } from '../../runners/scenario';
 import type { Job } from '../../time/schedule/job';
 import { hasTag, notRunResult } from '../../stage';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { inconclusive, type PropertyResult } from '../../../reports';
 import { checkNameOf } from '../../../reports/result/checkNames';
 import { beside } from '../../time/quiet';
-import { EarlyScripts } from '../../reproduce/runScripts';
+import { EarlyScripts } from '../../stage/script/runScripts';
 import { SituationJobs } from '../../runners/runSituations';
 import { checkOf, type Situation } from '../../runners/situation';
 import { hasPassed, situationResults } from '../../runners/situationResults';

@@ -12,7 +12,7 @@ import {
   OPERATIONS_MIN,
   type ChaosOptions,
   type ChaosResult,
-} from '../../runners/options';
+} from '../../stage/options';
 import type { Amount, Slot } from '../../time/schedule/job';
 import { agreementCheck } from '../../searches/requests/checks';
 import { TargetError } from '../../cluster/targets/target';

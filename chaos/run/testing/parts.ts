@@ -1,7 +1,7 @@
 /** Runs single parts of a run, for tests that bring their own clusters or amounts of work. */
 import type { CheckResult, RunReport } from '../../../reports';
 import { thisMachine } from '../../time/machine';
-import type { ChaosResult } from '../../runners/options';
+import type { ChaosResult } from '../../stage/options';
 import { runScenario, type ScenarioOptions } from '../../runners/runScenario';
 import { SituationJobs, type SituationsOptions } from '../../runners/runSituations';
 import type { Scenario } from '../../runners/scenario';

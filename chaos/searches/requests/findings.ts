@@ -12,7 +12,7 @@ import {
   type FindingKind,
 } from '../../../models';
 import type { Controls } from '../../../models/controls';
-import { crashFinding } from '../../checks/crash';
+import { crashFinding } from '../../stage/checks/crash';
 import type { Sequence } from '../../plans/draw/sequences';
 import { kinds } from '../../plans/format/kinds';
 import { isFault, isRequest, requestOf, type Step } from '../../plans/format/plan';

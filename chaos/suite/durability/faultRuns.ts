@@ -3,13 +3,18 @@ import { defineCheck } from '../../../models';
 import { inconclusive, passed, type CheckResult } from '../../../reports';
 import type { Fault } from '../../cluster/faults/fault';
 import { allFaults, faults } from '../../cluster/faults/faults';
-import { OPERATIONS_MIN } from '../../runners/options';
+import { OPERATIONS_MIN } from '../../stage/options';
 import { Random } from '../../time/random';
 import type { RunSettings, Stage } from '../../stage';
 import { unsupportedReason } from '../../cluster/targets/target';
 import { loopDiskSkipReason } from '../../cluster/targets/processes/loopDisk';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';
-import { kubernetesWorkload, registerWorkload, txnWorkload, type Workload } from '../../workloads';
+import {
+  kubernetesWorkload,
+  registerWorkload,
+  txnWorkload,
+  type Workload,
+} from '../../stage/workloads';
 import { shrunkPowerFailures } from '../../searches/crashes/crashes';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';
 import { underFaults } from '../../runners/underFaults';

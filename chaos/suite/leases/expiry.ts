@@ -1,5 +1,5 @@
 /** Tests that leases that are not renewed expire, even if members restart or leaders change. */
-import { profiles } from '../../workloads/profile';
+import { profiles } from '../../stage/workloads/profile';
 import { violation, pass, suspiciousVerdict, noVerdict, type StepMark } from '../../stage';
 import { create } from '../kubernetes';
 import { listedLease } from '../resources/aftermath';

@@ -11,7 +11,7 @@ import { MEMORY_PER_BYTE, formatMib, type EntryWindow } from '../../../models/me
 import { passed, skipped, type CheckResult } from '../../../reports';
 import { MIB } from '../../../src/base/helpers/sizes';
 import { op } from '../../../src/history';
-import { checkGrowth, type MemoryGrowth } from '../../checks/memory';
+import { checkGrowth, type MemoryGrowth } from '../../stage/checks/memory';
 import { inParallel, type Stage } from '../../stage';
 import { memoryAmounts, memoryBytesMax, inMemoryLogOf } from '../../stage/memory';
 import { decided, type LongTest, type Scenario } from '../../runners/scenario';

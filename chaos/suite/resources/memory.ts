@@ -5,7 +5,7 @@
 import { defineCheck, findingKinds, findingOf } from '../../../models';
 import { judgeEntrySize, formatMib, type MemorySample } from '../../../models/memory';
 import { failed, inconclusive, passed, skipped } from '../../../reports';
-import { describeLogWindow, MEMORY_UNMEASURABLE_REASON } from '../../checks/memory';
+import { describeLogWindow, MEMORY_UNMEASURABLE_REASON } from '../../stage/checks/memory';
 import type { Stage } from '../../stage';
 import { inMemoryLogOf } from '../../stage/memory';
 import { scenarioOf, type LongTest, type Scenario } from '../../runners/scenario';

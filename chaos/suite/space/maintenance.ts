@@ -9,7 +9,7 @@ import { AlarmRequest_AlarmAction, AlarmType, MaintenanceService } from '../../.
 import { MIB } from '../../../src/base/helpers/sizes';
 import type { RunSettings, Stage } from '../../stage';
 import { ResponsiveTime } from '../../time/clock';
-import { SteadyWriter } from '../../workloads/clients/steadyWriter';
+import { SteadyWriter } from '../../stage/workloads/clients/steadyWriter';
 import { scenarioOf, decided } from '../../runners/scenario';
 
 const VALUE_BYTES = 100_000;

@@ -1,5 +1,5 @@
 /** Runs single rows of the conformance table on an altered store, without the other rows. */
-import type { ProfileName } from '../../workloads/profile';
+import type { ProfileName } from '../../stage/workloads/profile';
 import { Stage } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';

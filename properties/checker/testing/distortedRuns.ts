@@ -2,9 +2,9 @@
  * Runs a workload's clients against the naive model, without sockets or timers, and corrupts some
  * responses. The history stays mostly correct, so most of the checkers' code runs before they fail.
  */
-import { finalJudgeOptions } from '../../../chaos/checks/judgeOptions';
+import { finalJudgeOptions } from '../../../chaos/stage/checks/judgeOptions';
 import { Random } from '../../../chaos/time/random';
-import type { Workload } from '../../../chaos/workloads';
+import type { Workload } from '../../../chaos/stage/workloads';
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
 import { KVService, LeaseService } from '../../../src/api';
 import {

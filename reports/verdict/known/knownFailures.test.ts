@@ -1,4 +1,4 @@
-import { crashFinding } from '../../../chaos/checks/crash';
+import { crashFinding } from '../../../chaos/stage/checks/crash';
 import { findingKinds, findingOf, type Finding } from '../../../models';
 import { diagnose } from '../diagnose';
 import { parseKnownFailures, withKnown } from './knownFailures';

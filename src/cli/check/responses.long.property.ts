@@ -8,10 +8,10 @@ import { reportOf } from '../../../chaos';
 import {
   checkChaosRun as judgeRun,
   type RunObservations,
-} from '../../../chaos/checks/checkChaosRun';
+} from '../../../chaos/stage/checks/checkChaosRun';
 import { stubCluster } from '../../../chaos/stage/testing';
 import { withoutOverlaps, transactions } from '../../../chaos/plans/draw/transactions';
-import { workloads, type Workload } from '../../../chaos/workloads';
+import { workloads, type Workload } from '../../../chaos/stage/workloads';
 import {
   checkLinearizable,
   etcd,

@@ -78,7 +78,7 @@ function historyChecks(): readonly TitledCheck[] {
 }
 
 function memberChecks(): readonly TitledCheck[] {
-  return checksDeclaredIn(...filesIn('chaos/checks', /(?<!\.test)\.ts$/));
+  return checksDeclaredIn(...filesIn('chaos/stage/checks', /(?<!\.test)\.ts$/));
 }
 
 function requestChecks(): readonly TitledCheck[] {

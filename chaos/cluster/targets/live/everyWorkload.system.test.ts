@@ -11,7 +11,7 @@ import { scenarios } from '../../../suite';
 import { exploreTest } from '../../../searches/explore/explore';
 import { runScenarioList } from '../../../run/testing/parts';
 import { endpoints } from './endpoints';
-import { workloads } from '../../../workloads';
+import { workloads } from '../../../stage/workloads';
 import { Allowance } from './allowance';
 
 const OPERATION_COUNT = 100;

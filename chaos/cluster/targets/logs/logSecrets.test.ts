@@ -7,8 +7,8 @@ import { candidateIssues } from '../../../../reports/defects/upstream';
 import { MIB } from '../../../../src/base/helpers/sizes';
 import { maskFile } from '../../../../src/base/runtime/secretFiles';
 import { noteVariables, withoutSecrets } from '../../../../src/base/runtime/secrets';
-import { crashFinding, crashOf, isSameSite, panicFields } from '../../../checks/crash';
-import { offenceOfCrash } from '../../../reproduce/script';
+import { crashFinding, crashOf, isSameSite, panicFields } from '../../../stage/checks/crash';
+import { offenceOfCrash } from '../../../stage/script/script';
 import { superviseLog } from './logFiles';
 import { endOfLog, fileTail } from '../processes/memberProcess';
 

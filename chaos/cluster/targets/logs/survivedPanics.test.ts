@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { crashFinding, crashOf } from '../../../checks/crash';
+import { crashFinding, crashOf } from '../../../stage/checks/crash';
 import { SETTLE_MS, SurvivedPanics } from './survivedPanics';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-panics-'));
