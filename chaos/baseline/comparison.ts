@@ -17,11 +17,11 @@ import { BASELINE_SECONDS_MIN, shares, stageShares, type TimeLeft } from '../tim
 import type { Build } from '../run/build';
 import { collect } from '../run/collect';
 import type { Suite } from '../run/select';
-import { type Side, type Pair, otherSide } from '../run/sides';
+import { type Side, type Pair, otherSide } from '../plans/triage/sides';
 import { runTests, type Repeatable, type SessionOptions, type Tested } from '../run/test';
 import { withoutUsers } from '../cluster/targets/makeTarget';
 import { OutOfTime } from '../time/errors';
-import { blameBaseline, type OpenedBuild } from './openBuild';
+import { blameBaseline, type OpenedBuild } from '../plans/search/openBuild';
 import { rerunner, type Rerun } from './reruns';
 import { compareRecordsOf, type RecordOutcome } from './recordComparison';
 import { notComparedResult, withComparison } from './results';

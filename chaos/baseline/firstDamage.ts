@@ -13,7 +13,7 @@ import {
 } from '../plans/triage/conditions';
 import type { Counterexample } from '../plans/triage/defects';
 import { observe, type Runner } from '../plans/triage/replay';
-import type { Pair } from '../run/sides';
+import type { Pair } from '../plans/triage/sides';
 
 /** Returns the first failure of a plan that leaves the state wrong, or else its last one. */
 async function failureOn(runner: Runner, plan: Plan): Promise<Counterexample | undefined> {

@@ -17,11 +17,11 @@ import { Recorder } from '../record/recorder';
 import { resultsOfRecords, type RecordResults } from '../record/results';
 import type { Build } from '../run/build';
 import type { Suite } from '../run/select';
-import type { Side, Pair } from '../run/sides';
+import type { Side, Pair } from '../plans/triage/sides';
 import type { SessionOptions } from '../run/test';
 import { API } from '../validate/results';
 import type { Validated } from '../validate/validate';
-import type { OpenedBuild } from './openBuild';
+import type { OpenedBuild } from '../plans/search/openBuild';
 
 const upgradeCheck = defineCheck({
   id: 'baseline/upgrade',

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { PropertyResult } from '../../reports';
-import type { Side, Pair } from '../run/sides';
+import type { Side, Pair } from '../plans/triage/sides';
 import { Turns } from '../time/schedule/limiter';
 import type { Machine } from '../time/machine';
 import type { Build } from '../run/build';

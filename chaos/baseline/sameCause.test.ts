@@ -15,11 +15,11 @@ import {
   wrong,
   type Planted,
 } from '../plans/triage/testing';
-import type { OpenedBuild } from './openBuild';
+import type { OpenedBuild } from '../plans/search/openBuild';
 import { withComparison } from './results';
 import { withSameCauses } from './sameCause';
 import type { RunReport } from '../../reports';
-import type { Failure } from '../plans/run/failure';
+import type { Failure } from '../plans/execute/failure';
 
 const target = { runs: 5, failures: 5 };
 

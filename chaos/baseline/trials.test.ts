@@ -4,9 +4,9 @@ import { failed, overallVerdict, passed, type PropertyResult } from '../../repor
 import { op } from '../../src/history';
 import { crashFinding } from '../stage/checks/crash';
 import { planText } from '../plans/format/planFile';
-import type { Side } from '../run/sides';
+import type { Side } from '../plans/triage/sides';
 import { skippedTest } from '../run/test';
-import type { OpenedBuild } from './openBuild';
+import type { OpenedBuild } from '../plans/search/openBuild';
 import { withComparison } from './results';
 import { Trials } from './trials';
 

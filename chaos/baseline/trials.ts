@@ -7,7 +7,7 @@ import { failed, type PropertyResult } from '../../reports';
 import type { Trial } from '../../reports/result/changes';
 import { checkIdOf, placeOf } from '../../reports/result/checkNames';
 import { isRefuted, listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
-import { type Side, type Pair, otherSide, trialOf } from '../run/sides';
+import { type Side, type Pair, otherSide, trialOf } from '../plans/triage/sides';
 import { Turns, allSettled } from '../time/schedule/limiter';
 import type { Machine } from '../time/machine';
 import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
@@ -26,10 +26,10 @@ import {
   type Question,
   type Role,
   type Tallies,
-} from '../run/compare';
+} from '../plans/triage/compareBuilds';
 import { situationsTest } from '../run/kinds/situations';
 import type { Repeatable } from '../run/test';
-import type { OpenedBuild } from './openBuild';
+import type { OpenedBuild } from '../plans/search/openBuild';
 import type { Rerun } from './reruns';
 
 export interface TrialOptions {

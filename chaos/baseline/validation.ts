@@ -13,7 +13,7 @@ import { buildOf, type Build } from '../run/build';
 import { makeTarget, type TargetChoice } from '../cluster/targets/makeTarget';
 import { clustersOf, validateFully, type Validated } from '../validate/validate';
 import { thisMachine } from '../time/machine';
-import { blameBaseline, type BuildOptions } from './openBuild';
+import { blameBaseline, type BuildOptions } from '../plans/search/openBuild';
 import { settleAll } from '../time/wait';
 
 export interface ValidationOptions extends BuildOptions {

@@ -6,7 +6,13 @@
 import { isFailedRow } from '../../reports/result/apiRows';
 import type { RecordSummary } from '../../reports/result/changes';
 import { groupBy } from '../../src/base/helpers/lists';
-import { compareBuilds, hasRecurred, type Compared, type Role, type Tallies } from '../run/compare';
+import {
+  compareBuilds,
+  hasRecurred,
+  type Compared,
+  type Role,
+  type Tallies,
+} from '../plans/triage/compareBuilds';
 import { Turns } from '../time/schedule/limiter';
 import type { Machine } from '../time/machine';
 import { settleAll } from '../time/wait';

@@ -4,7 +4,7 @@
  * Invariant: the name of a part, and the subject, form and conditions of a fact, identify it in
  * stored records. Whoever changes what a part does or observes must rename what that affects.
  */
-import type { OpenedBuild } from '../baseline/openBuild';
+import type { OpenedBuild } from '../plans/search/openBuild';
 import { crashesIn, crashFinding, crashOf, crashSignature } from '../stage/checks/crash';
 import type { Plan } from '../plans/format/plan';
 import type { MakeCluster, ProvenFinding } from '../stage';

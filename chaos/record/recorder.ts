@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { getOrInsert } from '../../models/lookups';
 import { isInternalError } from '../../src/base/helpers/internalError';
-import type { OpenedBuild, BuildOptions } from '../baseline/openBuild';
+import type { OpenedBuild, BuildOptions } from '../plans/search/openBuild';
 import { stopReasonOf, Unsupported, type MakeCluster } from '../stage';
 import type { TargetChoice } from '../cluster/targets/makeTarget';
 import { isNotCapable, TargetError } from '../cluster/targets/target';

@@ -1,7 +1,7 @@
 /** A build of a store. It is the runner's only way to a cluster, so a fake can replace it. */
 import type { CheckResult } from '../../reports';
 import { API_SERVER_TEST_NAME, apiServerTest } from '../apiserver/apiServerTest';
-import { openBuild } from '../baseline/openBuild';
+import { openBuild } from '../plans/search/openBuild';
 import { faultsFor } from '../cluster/faults/faults';
 import type { RecordedBuild } from '../record/recorder';
 import type { ChaosOptions, ChaosResult } from '../stage/options';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { situations } from '../suite';
 import { inlineLess } from '../../src/base/runtime/inlining';
-import { Ground, type GroundOptions } from '../plans/run/ground';
+import { Ground, type GroundOptions } from '../plans/execute/ground';
 import type { Counterexample } from '../plans/triage/defects';
 import { mayGoPast, observe } from '../plans/triage/replay';
 import { holdOthersWith } from '../time/quiet';

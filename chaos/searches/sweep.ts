@@ -9,9 +9,9 @@ import { counted } from '../../src/base/helpers/words';
 import type { FaultRecord } from '../../src/history';
 import type { ClusterPlan } from '../plans/format/plan';
 import { sweepChecks, sweepOf, sweepOptions, type SweepName } from '../plans/ledger/sweeps';
-import type { CaseResult } from '../plans/run/caseResult';
-import type { Failure } from '../plans/run/failure';
-import { Ground } from '../plans/run/ground';
+import type { CaseResult } from '../plans/execute/caseResult';
+import type { Failure } from '../plans/execute/failure';
+import { Ground } from '../plans/execute/ground';
 import { earlierOn, otherBuildOf } from '../plans/search/openGround';
 import {
   findingOfDefect,

@@ -19,7 +19,7 @@ jest.mock('../time/machine', () => ({
   ...jest.requireActual<object>('../time/machine'),
   touchDisk: () => Promise.resolve(),
 }));
-jest.mock('../plans/run/restoreTool');
+jest.mock('../plans/execute/restoreTool');
 
 const HOUR_MS = 3_600_000;
 const STEP_MS = 500;

@@ -1,8 +1,8 @@
 /** Every wait for a store counts only responsive time, and still ends if the store stays silent. */
 import type { RequestOutcome } from '../../src/etcd/client';
 import { Testbed } from '../plans/ledger/testbed';
-import { Members } from '../plans/run/members';
-import { Scene } from '../plans/run/scene';
+import { Members } from '../plans/execute/members';
+import { Scene } from '../plans/execute/scene';
 import { Stage } from '../stage';
 import { findHangs } from '../stage/hangs';
 import { stubCluster, stubStatus } from '../stage/testing';

@@ -22,8 +22,8 @@ import {
   type TxnOperation,
   type WatchRequest,
 } from '../../src/history';
-import { differencesIn } from '../plans/run/comparison';
-import { asKubernetesReads } from '../plans/run/responses';
+import { differencesIn } from '../plans/execute/comparison';
+import { asKubernetesReads } from '../plans/execute/responses';
 import { isRejection } from './assertions';
 import { mismatchesOfWatch, mismatchOf, type Mismatch, type SeenWatch } from './mismatches';
 

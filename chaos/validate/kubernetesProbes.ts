@@ -7,7 +7,7 @@ import { kvsOf, op, type RequestOf } from '../../src/history';
 import { COMPACTION_KEY, trustsProgress } from '../../src/etcd/kubernetes';
 import { compactionClaim } from '../../src/etcd/kubernetes/compactor';
 import { create, get, remove, update } from '../../src/etcd/kubernetes/requests';
-import { COMPACTED } from '../plans/run/expectedErrors';
+import { COMPACTED } from '../plans/execute/expectedErrors';
 import { assertEqual, assertThat, ifSupported, RequestFailed } from './assertions';
 import { expiresInTime, grantsFullTtl, leaseWithKey } from './leaseProbes';
 import { FAR_AHEAD, modelProbe, readAll } from './modelProbe';

@@ -1,6 +1,6 @@
 /** Probes of the watches of a Kubernetes API server: each has a start revision. */
 import type { WatchInit } from '../../src/etcd/client';
-import { COMPACTED } from '../plans/run/expectedErrors';
+import { COMPACTED } from '../plans/execute/expectedErrors';
 import { assertEqual, assertThat } from './assertions';
 import { replaying } from './eventProbes';
 import { EXPIRY } from './kubernetesProbes';

@@ -4,7 +4,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { AlarmRequest_AlarmAction as Action, AlarmType, MaintenanceService } from '../../src/api';
 import { listed } from '../../src/base/helpers/words';
 import { op } from '../../src/history';
-import { allAlarms, disarm } from '../plans/run/sender';
+import { allAlarms, disarm } from '../plans/execute/sender';
 import { pollUntil } from '../time/wait';
 import { assertEqual, assertThat, ifSupported } from './assertions';
 import { COMPACT } from './kvProbes';

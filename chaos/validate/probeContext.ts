@@ -20,7 +20,7 @@ import {
 import type { WireCall } from '../../src/etcd/client/wireTap';
 import { trustsProgress } from '../../src/etcd/kubernetes';
 import type { Step } from '../plans/format/plan';
-import { COMPACTED, isAmong } from '../plans/run/expectedErrors';
+import { COMPACTED, isAmong } from '../plans/execute/expectedErrors';
 import {
   assertThat,
   ifSupported,

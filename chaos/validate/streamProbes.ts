@@ -4,7 +4,7 @@
  */
 import type { RangeStreamResponse } from '../../src/api';
 import type { RangeInput } from '../../src/history';
-import { COMPACTED } from '../plans/run/expectedErrors';
+import { COMPACTED } from '../plans/execute/expectedErrors';
 import { assertEqual, assertThat, RequestFailed } from './assertions';
 import { FAR_AHEAD } from './modelProbe';
 import { allWith, compacting, type Probe, type Probes } from './probe';

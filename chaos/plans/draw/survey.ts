@@ -7,8 +7,8 @@ import { suits, type Scope } from './drawPlan';
 import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';
 import { requestOf } from '../format/plan';
-import type { GroundOptions } from '../run/ground';
-import { Sender } from '../run/sender';
+import type { GroundOptions } from '../execute/ground';
+import { Sender } from '../execute/sender';
 
 const SAMPLE_MS = 10_000;
 const clusterSizes = [1, 3, 5];

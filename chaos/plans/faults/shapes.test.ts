@@ -1,7 +1,7 @@
 /** Tests what the rows of the lasting faults imply for clusters and reports. */
 import { otherFaults } from '../../../reports/verdict/joinedCauses';
 import { needProxies } from '../../cluster/targets/abilities';
-import { clusterOptionsFor } from '../run/needs';
+import { clusterOptionsFor } from '../execute/needs';
 import { faultNames, lastingFaults } from './shapes';
 
 it.each(faultNames)('a plan with a %s gets proxies only if the fault needs them', (f) => {

@@ -15,9 +15,9 @@ import { Stage, Unsupported, type MakeCluster, type ProvenFinding } from '../../
 import { isNotCapable } from '../../cluster/targets/target';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import type { Plan, Step } from '../format/plan';
-import { keepLogs, noCounts, type CaseResult } from '../run/caseResult';
-import type { Failure } from '../run/failure';
-import { Pool } from '../run/pool';
+import { keepLogs, noCounts, type CaseResult } from '../execute/caseResult';
+import type { Failure } from '../execute/failure';
+import { Pool } from '../execute/pool';
 import { runMessages } from './messages/runMessages';
 import type { StepOutcome } from './outcome';
 import { attemptIn, stateOf, stepsOfAttempt } from './points';

@@ -7,7 +7,7 @@ import { findingKinds } from '../../../models';
 import { op } from '../../../src/history';
 import { kinds } from '../format/kinds';
 import type { Plan } from '../format/plan';
-import type { RunOptions } from '../run/ground';
+import type { RunOptions } from '../execute/ground';
 import { findingOfDefect } from './results';
 import { Search } from './search';
 import { stubGround } from './testing';

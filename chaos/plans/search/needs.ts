@@ -5,7 +5,7 @@ import { featuresOf } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
 import { isSelfExplaining } from '../format/symptoms';
 import { traitsOfStep } from '../format/traits';
-import type { Failure } from '../run/failure';
+import type { Failure } from '../execute/failure';
 import type { Counterexample } from '../triage/defects';
 
 /** These features only change timing or appear in most plans, so they tell no defects apart. */

@@ -7,11 +7,11 @@ import { makeTarget, type TargetOptions } from '../../cluster/targets/makeTarget
 import type { Scope } from '../draw/drawPlan';
 import { survey } from '../draw/survey';
 import { fittedOrReason, withRejectedFeatures } from '../format/fit';
-import { unrunCase } from '../run/caseResult';
+import { unrunCase } from '../execute/caseResult';
 import type { EarlierDefects, SearchContext } from '../triage/earlier';
 import type { OtherBuild } from '../triage/otherBuild';
 import type { TriageOptions } from '../triage/options';
-import { Ground, type GroundOptions } from '../run/ground';
+import { Ground, type GroundOptions } from '../execute/ground';
 
 export interface OpenedGround {
   readonly scope: Scope;

@@ -7,8 +7,8 @@ import { waitForService } from '../../time/service';
 import { TargetError } from '../../cluster/targets/target';
 import { hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause } from '../../time/wait';
-import type { Scene } from '../run/scene';
-import { isAnswer } from '../run/reply';
+import type { Scene } from '../execute/scene';
+import { isAnswer } from '../execute/reply';
 
 /** A state that is not reached in this time stays unknown. */
 const LIMIT_MS = 10_000;

@@ -32,7 +32,7 @@ import {
   traitsOfCluster,
   traitsOfSteps,
 } from '../format/traits';
-import { titleOf } from '../run/titles';
+import { titleOf } from '../execute/titles';
 import { marksOf } from '../triage/conditions';
 import { signsOf, type Counterexample, type Defect } from '../triage/defects';
 import { runControls, withControls, type ControlOptions } from './controls';

@@ -2,9 +2,9 @@
 import { kinds } from '../format/kinds';
 import type { Plan, Step } from '../format/plan';
 import { featuresOfStep } from '../format/traits';
-import type { CaseResult } from '../run/caseResult';
-import type { Failure } from '../run/failure';
-import type { Ground, RunOptions } from '../run/ground';
+import type { CaseResult } from '../execute/caseResult';
+import type { Failure } from '../execute/failure';
+import type { Ground, RunOptions } from '../execute/ground';
 
 /** Returns the name of the rule that the last step breaks, given those before it. */
 export type StubDefect = (step: Step, before: readonly Step[], plan: Plan) => string | undefined;

@@ -7,7 +7,7 @@ import type { Step } from '../format/plan';
 import { access } from '../draw/requests';
 import type { Symptom } from '../format/symptoms';
 import { featuresOfStep } from '../format/traits';
-import { failureOfCrash, type Failure } from '../run/failure';
+import { failureOfCrash, type Failure } from '../execute/failure';
 import type { Defect } from '../triage/defects';
 import { findingOfDefect } from './results';
 

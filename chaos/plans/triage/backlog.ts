@@ -1,6 +1,6 @@
 /** The failures that wait for the triage, and the order in which it examines them. */
 import { rankOf } from '../../../models/check';
-import type { Failure } from '../run/failure';
+import type { Failure } from '../execute/failure';
 import type { Origin } from './asides';
 import { formIn } from './comparison';
 import type { Counterexample } from './defects';

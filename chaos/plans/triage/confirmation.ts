@@ -3,7 +3,7 @@
  * that a busy machine can cause must recur, and a timeout while our other work is held back.
  */
 import type { Tally } from '../../../reports/result/changes';
-import type { Failure } from '../run/failure';
+import type { Failure } from '../execute/failure';
 import { noRuns, withRun } from './rates';
 
 /** `again` runs beside our other work, and `alone` while that is held back. */

@@ -2,7 +2,7 @@
 import { plansOfRun } from '../../../reports/verdict/known/storedPlans';
 import { pause } from '../../time/wait';
 import { restart } from '../format/plan';
-import { failureOfCrash } from '../run/failure';
+import { failureOfCrash } from '../execute/failure';
 import type { Runner } from './replay';
 import {
   accept,

@@ -9,8 +9,8 @@ import { panicFields } from '../../stage/checks/crash';
 import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
 import type { Shown } from '../format/planFile';
-import type { CaseResult, Phase } from '../run/caseResult';
-import type { Failure } from '../run/failure';
+import type { CaseResult, Phase } from '../execute/caseResult';
+import type { Failure } from '../execute/failure';
 
 export interface Counterexample extends Pick<CaseResult, 'unsynced' | 'lost' | 'stepsOnCluster'> {
   /** The plan up to the failure. */

@@ -1,7 +1,7 @@
 /** What a search gives its triage. */
 import type { Plan } from '../format/plan';
-import type { CaseResult } from '../run/caseResult';
-import type { Failure } from '../run/failure';
+import type { CaseResult } from '../execute/caseResult';
+import type { Failure } from '../execute/failure';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import type { Counterexample } from './defects';
 import type { Budget } from './investigation';

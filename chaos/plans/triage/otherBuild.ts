@@ -4,8 +4,8 @@
  */
 import { isApiDeviation, type BuildRuns } from '../../../models/check';
 import { beside } from '../../time/quiet';
-import { compareBuilds, hasRecurred, type Precedent, type Role } from '../../run/compare';
-import type { Failure } from '../run/failure';
+import { compareBuilds, hasRecurred, type Precedent, type Role } from './compareBuilds';
+import type { Failure } from '../execute/failure';
 import { needsRepeat, type Recurrence } from './confirmation';
 import type { Counterexample } from './defects';
 import type { Investigation } from './investigation';

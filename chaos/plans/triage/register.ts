@@ -3,11 +3,11 @@ import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../../models';
 import { listedNamesOf } from '../../../reports/defects/listedDefects';
-import type { Precedent } from '../../run/compare';
+import type { Precedent } from './compareBuilds';
 import type { Plan } from '../format/plan';
 import { planText, writePlan } from '../format/planFile';
-import type { Failure } from '../run/failure';
-import { titleOf } from '../run/titles';
+import type { Failure } from '../execute/failure';
+import { titleOf } from '../execute/titles';
 import { conditionsOf, marksOf, meetsAll } from './conditions';
 import { signsOf, type Counterexample, type Defect } from './defects';
 import type { EarlierDefects } from './earlier';

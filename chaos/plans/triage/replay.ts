@@ -2,9 +2,9 @@
 import { isSameSite } from '../../stage/checks/crash';
 import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
-import { planAsRun, type CaseResult } from '../run/caseResult';
-import type { Failure } from '../run/failure';
-import type { Ground, RunOptions } from '../run/ground';
+import { planAsRun, type CaseResult } from '../execute/caseResult';
+import type { Failure } from '../execute/failure';
+import type { Ground, RunOptions } from '../execute/ground';
 import { conditionsOfStep } from './conditions';
 import type { Counterexample, Signs } from './defects';
 

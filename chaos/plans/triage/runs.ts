@@ -7,7 +7,7 @@ import { alone, beside } from '../../time/quiet';
 import type { Plan } from '../format/plan';
 import { without } from '../format/shapes';
 import { isSelfExplaining } from '../format/symptoms';
-import type { Failure } from '../run/failure';
+import type { Failure } from '../execute/failure';
 import { needsRepeat } from './confirmation';
 import type { Counterexample } from './defects';
 import {

@@ -10,7 +10,7 @@ import type { Plan } from '../format/plan';
 import { encode } from '../format/shapes';
 import { isOfEnvelope, isSelfExplaining } from '../format/symptoms';
 import { traitsOfCluster } from '../format/traits';
-import type { Failure } from '../run/failure';
+import type { Failure } from '../execute/failure';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import {
   conditionsByStep,

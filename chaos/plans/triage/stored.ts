@@ -6,7 +6,7 @@ import type { Replay, StoredPlan, Tally } from '../../../reports/result/changes'
 import { groupBy } from '../../../src/base/helpers/lists';
 import type { Plan } from '../format/plan';
 import { parsePlan, planText, type Shown } from '../format/planFile';
-import type { Failure } from '../run/failure';
+import type { Failure } from '../execute/failure';
 import { conditionsOf, isCommonplace, meetsAll, requestForms } from './conditions';
 import { needsRepeat, type Confirmation } from './confirmation';
 import type { Counterexample, Defect } from './defects';

@@ -10,7 +10,7 @@ import { op } from '../../../src/history';
 import type { Scope } from '../draw/drawPlan';
 import { kinds } from '../format/kinds';
 import { hasFault, type Plan, type Step } from '../format/plan';
-import { type Failure } from '../run/failure';
+import { type Failure } from '../execute/failure';
 import { findingOfDefect, resultsOf, workCheck, workResult } from '../search/results';
 import { Search, type SearchOptions } from '../search/search';
 import { stubGround } from '../search/testing';

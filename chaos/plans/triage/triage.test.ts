@@ -7,7 +7,7 @@ import { requestsFinding } from '../../searches/requests/findings';
 import { hasFault, restart, type Plan, type Step } from '../format/plan';
 import { parsePlan } from '../format/planFile';
 import { without } from '../format/shapes';
-import { failureOfCrash } from '../run/failure';
+import { failureOfCrash } from '../execute/failure';
 import { findingOfDefect } from '../search/results';
 import { stubGround } from '../search/testing';
 import type { Defect } from './defects';

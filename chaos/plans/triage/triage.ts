@@ -9,9 +9,9 @@ import { join } from 'node:path';
 
 import { beside } from '../../time/quiet';
 import type { Plan } from '../format/plan';
-import type { CaseResult } from '../run/caseResult';
-import type { Failure } from '../run/failure';
-import { titleOf } from '../run/titles';
+import type { CaseResult } from '../execute/caseResult';
+import type { Failure } from '../execute/failure';
+import { titleOf } from '../execute/titles';
 import { Asides, type Origin } from './asides';
 import { Backlog } from './backlog';
 import { compare, couldExplain, type Comparison } from './comparison';

@@ -2,7 +2,7 @@
 import { op } from '../../../src/history';
 import type { Plan } from '../format/plan';
 import { isSelfExplaining } from '../format/symptoms';
-import type { Failure } from '../run/failure';
+import type { Failure } from '../execute/failure';
 import type { ShrinkLimits } from '../shrink/shrinkPlan';
 import {
   conditionsOf,

@@ -5,7 +5,7 @@ import type { ActivityName } from '../../plans/format/ledgerSteps';
 import type { ClusterPlan } from '../../plans/format/plan';
 import type { Trace } from '../../plans/ledger/outcome';
 import { nameOfAttempt, stepsOfAttempt, type Attempt } from '../../plans/ledger/points';
-import type { CaseResult } from '../../plans/run/caseResult';
+import type { CaseResult } from '../../plans/execute/caseResult';
 import type { Choice } from '../../plans/search/search';
 import type { Random } from '../../time/random';
 import { Unsupported } from '../../stage';

@@ -14,8 +14,8 @@ import { offeredFlags, respelled } from '../../plans/format/flags';
 import type { Plan } from '../../plans/format/plan';
 import { readPlan } from '../../plans/format/planFile';
 import { access } from '../../plans/draw/requests';
-import type { Failure } from '../../plans/run/failure';
-import { Ground } from '../../plans/run/ground';
+import type { Failure } from '../../plans/execute/failure';
+import { Ground } from '../../plans/execute/ground';
 import { runControls } from '../../plans/search/controls';
 
 jest.setTimeout(600_000);

@@ -41,7 +41,7 @@ import {
 import { finishSecondsOf, startClock } from '../../time/budget';
 import type { ExploreWork } from '../../stage/test';
 import { planWithoutFlaws } from '../../plans/search/avoidance';
-import { titleOf } from '../../plans/run/titles';
+import { titleOf } from '../../plans/execute/titles';
 import { needsRepeat } from '../../plans/triage/confirmation';
 
 export const EXPLORE = 'explore';

@@ -14,9 +14,9 @@ import {
 } from '../../stage';
 import { checkOf, type Situation } from '../../runners/situation';
 import { hasFault, type Plan } from '../../plans/format/plan';
-import type { CaseResult } from '../../plans/run/caseResult';
-import { isAboutPermissions } from '../../plans/run/failure';
-import { Ground } from '../../plans/run/ground';
+import type { CaseResult } from '../../plans/execute/caseResult';
+import { isAboutPermissions } from '../../plans/execute/failure';
+import { Ground } from '../../plans/execute/ground';
 import { earlierOn, otherBuildOf } from '../../plans/search/openGround';
 import { detailsOf, findingOfDefect, reportedFinding, storyOf } from '../../plans/search/results';
 import { drawing, Search } from '../../plans/search/search';

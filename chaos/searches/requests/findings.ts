@@ -20,7 +20,7 @@ import { featuresOf } from '../../plans/format/requestFeatures';
 import { isUsual, traitsOf, type Traits } from '../../plans/format/requestTraits';
 import { phraseOf, selfExplaining, type Symptom } from '../../plans/format/symptoms';
 import { describePlanned } from '../../plans/format/traits';
-import { titleOf } from '../../plans/run/titles';
+import { titleOf } from '../../plans/execute/titles';
 import { triggerOf } from '../../plans/search/results';
 import type { Counterexample, Defect } from '../../plans/triage/defects';
 

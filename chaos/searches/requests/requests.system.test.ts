@@ -7,7 +7,7 @@ import { describeSearch } from '../../../properties/setup/describeSearch';
 import type { PropertyResult } from '../../../reports';
 import { RangeRequest_SortTarget, type TxnRequest } from '../../../src/api';
 import { op } from '../../../src/history';
-import { Ground } from '../../plans/run/ground';
+import { Ground } from '../../plans/execute/ground';
 import {
   FaultyStore,
   type ResponseWithHeader,

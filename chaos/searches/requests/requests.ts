@@ -12,7 +12,7 @@ import { sum } from '../../../src/base/helpers/lists';
 import type { Scope } from '../../plans/draw/drawPlan';
 import { fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
 import { kinds } from '../../plans/format/kinds';
-import type { Ground } from '../../plans/run/ground';
+import type { Ground } from '../../plans/execute/ground';
 import { withoutFlaws } from '../../plans/search/avoidance';
 import { earlierOn, otherBuildOf, openGround } from '../../plans/search/openGround';
 import { controlsOf } from '../../plans/search/results';

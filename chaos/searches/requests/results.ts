@@ -17,7 +17,7 @@ import { kinds } from '../../plans/format/kinds';
 import { hasFault, isFault, isRequest } from '../../plans/format/plan';
 import { isUsual } from '../../plans/format/requestTraits';
 import { traitsOfStep } from '../../plans/format/traits';
-import type { Failure } from '../../plans/run/failure';
+import type { Failure } from '../../plans/execute/failure';
 import {
   numbered,
   openWork,

@@ -14,7 +14,11 @@ import {
   workloads,
   type Scenario,
 } from '../../../chaos';
-import { allowed, exemptionSources, reportedElsewhere } from '../../../chaos/plans/run/exemptions';
+import {
+  allowed,
+  exemptionSources,
+  reportedElsewhere,
+} from '../../../chaos/plans/execute/exemptions';
 import { catalogue } from '../../../models/rules/catalogue';
 import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { ruleInputOf } from '../../../models/rules/subject';

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { plans } from '../../../../chaos/plans/draw/drawPlan';
 import { featureNames } from '../../../../chaos/plans/draw/features';
 import { offeredFlags } from '../../../../chaos/plans/format/flags';
-import type { Ground } from '../../../../chaos/plans/run/ground';
+import type { Ground } from '../../../../chaos/plans/execute/ground';
 import { Random } from '../../../../chaos/time/random';
 import { emptyReport } from '../../../../chaos/run/report';
 import { explore } from '../../../../chaos/searches/explore/explore';

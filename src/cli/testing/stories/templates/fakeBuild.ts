@@ -7,7 +7,7 @@ import { featureNames } from '../../../../../chaos/plans/draw/features';
 import { kinds } from '../../../../../chaos/plans/format/kinds';
 import type { Plan } from '../../../../../chaos/plans/format/plan';
 import { planText } from '../../../../../chaos/plans/format/planFile';
-import type { Ground } from '../../../../../chaos/plans/run/ground';
+import type { Ground } from '../../../../../chaos/plans/execute/ground';
 import type { Random } from '../../../../../chaos/time/random';
 import type { Build } from '../../../../../chaos/run/build';
 import type { ScenarioOptions } from '../../../../../chaos/runners/runScenario';

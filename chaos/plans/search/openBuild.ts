@@ -2,14 +2,14 @@
 import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 
-import type { TargetReport } from '../../reports';
-import { isInternalError } from '../../src/base/helpers/internalError';
-import { UsageError } from '../../src/base/runtime/command/usageError';
-import type { ProfileName } from '../stage/workloads/profile';
-import { runTest, type MakeCluster } from '../stage';
-import { Ground } from '../plans/run/ground';
-import { survey, type Survey } from '../plans/draw/survey';
-import { makeTarget, withoutUsers, type TargetChoice } from '../cluster/targets/makeTarget';
+import type { TargetReport } from '../../../reports';
+import { isInternalError } from '../../../src/base/helpers/internalError';
+import { UsageError } from '../../../src/base/runtime/command/usageError';
+import type { ProfileName } from '../../stage/workloads/profile';
+import { runTest, type MakeCluster } from '../../stage';
+import { Ground } from '../execute/ground';
+import { survey, type Survey } from '../draw/survey';
+import { makeTarget, withoutUsers, type TargetChoice } from '../../cluster/targets/makeTarget';
 
 export interface OpenedBuild extends Survey {
   readonly report: TargetReport;

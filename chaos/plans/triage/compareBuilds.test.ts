@@ -1,6 +1,6 @@
 /** Tests the comparison on builds that fail at known rates. docs/benchmarks.md has more pairs. */
-import { Random } from '../time/random';
-import { compareBuilds, outcomeOf, type Precedent } from './compare';
+import { Random } from '../../time/random';
+import { compareBuilds, outcomeOf, type Precedent } from './compareBuilds';
 
 /** Returns the share of each outcome, with at most `runsMax` runs on the own build. */
 async function sharesOf(

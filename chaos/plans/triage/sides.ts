@@ -1,7 +1,7 @@
 /** The two builds of a comparison, and what a report says about a failure on one of them. */
-import type { Finding } from '../../models';
-import type { Trial } from '../../reports/result/changes';
-import type { Compared } from './compare';
+import type { Finding } from '../../../models';
+import type { Trial } from '../../../reports/result/changes';
+import type { Compared } from './compareBuilds';
 
 export type Side = 'target' | 'baseline';
 export type Pair<T> = Readonly<Record<Side, T>>;

@@ -5,16 +5,10 @@
  * Invariant: each outcome needs evidence. Running out of tries or of time decides nothing. The run
  * that showed the failure is not counted, since it was chosen for its result.
  */
-import type { BuildRuns, Tally } from '../../models/check';
-import type { Recurrence } from '../plans/triage/confirmation';
-import {
-  alwaysFails,
-  chanceLimits,
-  failsFarMoreOften,
-  noRuns,
-  withRun,
-} from '../plans/triage/rates';
-import { settleAll } from '../time/wait';
+import type { BuildRuns, Tally } from '../../../models/check';
+import type { Recurrence } from './confirmation';
+import { alwaysFails, chanceLimits, failsFarMoreOften, noRuns, withRun } from './rates';
+import { settleAll } from '../../time/wait';
 
 export type Role = 'own' | 'other';
 export type Tallies = Readonly<Record<Role, Tally>>;
