@@ -143,8 +143,8 @@ describe('imports', () => {
   });
 
   it.each([
-    ['chaos/plans', ['chaos/searches', 'chaos/suite']],
-    ['chaos/searches', ['chaos/suite']],
+    ['chaos/plans', ['chaos/suites/searches', 'chaos/suites/fixed']],
+    ['chaos/suites/searches', ['chaos/suites/fixed']],
   ])('lead from %s to none of its users', (folder, users) => {
     const targets = product
       .filter(({ path }) => isBelow(path, folder))

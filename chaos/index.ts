@@ -1,8 +1,8 @@
 /** Chaos testing of real stores: targets, faults, workloads and the runs that combine them. */
 
-export { runChaos, runUnderFaults } from './runners/underFaults';
-export { apiServerVersion } from './apiserver/apiServers';
-export { apiServerTest, API_SERVER_TEST_NAME } from './apiserver/apiServerTest';
+export { runChaos, runUnderFaults } from './suites/harness/underFaults';
+export { apiServerVersion } from './suites/apiserver/apiServers';
+export { apiServerTest, API_SERVER_TEST_NAME } from './suites/apiserver/apiServerTest';
 export type { ChaosResult } from './stage/options';
 export { describeEnvironment, reportOf, emptyReport } from './run/report';
 export { faults } from './cluster/faults/faults';
@@ -26,11 +26,11 @@ export type { RehearsalWarning } from './rehearsal/warnings';
 export { compareStores } from './compare/compare';
 export { loads } from './compare/loads';
 export { PAIRS_MIN } from './compare/ratio';
-export type { Scenario } from './suite';
-export { scenarios, situations } from './suite';
-export { EXPLORE } from './searches/explore/explore';
+export type { Scenario } from './suites/fixed';
+export { scenarios, situations } from './suites/fixed';
+export { EXPLORE } from './suites/searches/explore/explore';
 export { PlanFileError, readPlan } from './plans/format/planFile';
-export { needsMinutes } from './runners/situation';
+export { needsMinutes } from './suites/harness/situation';
 export { hasTag } from './stage';
 export { clientOf, storeClient } from './cluster/targets/storeClient';
 export { Allowance, intrusionNames, intrusions } from './cluster/targets/live/allowance';
@@ -39,5 +39,5 @@ export { COMMON_PREFIX } from './cluster/targets/live/footprint';
 export { ReadOnlyGate } from './cluster/targets/live/readOnlyGate';
 export { TargetError } from './cluster/targets/target';
 
-export { validate } from './validate/validate';
+export { validate } from './suites/table/validate';
 export { Random } from './time/random';

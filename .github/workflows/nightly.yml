@@ -126,14 +126,14 @@ jobs:
       - uses: actions/cache@v5
         with: { path: kube-apiserver, key: 'kube-apiserver-${{ env.KUBERNETES }}' }
       # If there is no API server, the profile is tested without one.
-      - run: test -x kube-apiserver || chaos/apiserver/buildApiServer kube-apiserver "$KUBERNETES"
+      - run: test -x kube-apiserver || chaos/suites/apiserver/buildApiServer kube-apiserver "$KUBERNETES"
         continue-on-error: true
       - run: |
           npm ci
           if [ -x kube-apiserver ]; then export KUBE_APISERVER=$PWD/kube-apiserver; fi
           npm run verify -- --profile kubernetes ${KUBE_APISERVER:+--apiserver "$KUBE_APISERVER"} \
             --minutes 10 --seed ${{ github.run_id }} --out runs
-          npx jest chaos/apiserver
+          npx jest chaos/suites/apiserver
       - if: always()
         uses: actions/upload-artifact@v6
         with: { name: kubernetes, path: runs, retention-days: 30 }

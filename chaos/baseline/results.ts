@@ -13,7 +13,7 @@ import { describeTrial } from '../../reports/result/changeText';
 import type { BaselineComparison } from '../../reports/result/runReport';
 import { groupBy } from '../../src/base/helpers/lists';
 import { counted } from '../../src/base/helpers/words';
-import type { RecordResults } from '../record/results';
+import type { RecordResults } from '../suites/record/results';
 import { needsTrial } from './trials';
 
 const comparedCheck = defineCheck({

@@ -5,7 +5,7 @@ import { inconclusive, skipped, type CheckResult } from '../../reports';
 import { sum } from '../../src/base/helpers/lists';
 import type { ChaosResult } from '../stage/options';
 import { samplesIn } from '../stage/gauges/memorySampler';
-import { decided } from '../runners/scenario';
+import { decided } from '../suites/harness/scenario';
 import { PAIRS_MIN, ratioOf, type Ratio } from './ratio';
 
 /** Metrics of one store in one run of the load; a metric that was not measured is absent. */

@@ -1,20 +1,20 @@
 /** A build of a store. It is the runner's only way to a cluster, so a fake can replace it. */
 import type { CheckResult } from '../../reports';
-import { API_SERVER_TEST_NAME, apiServerTest } from '../apiserver/apiServerTest';
+import { API_SERVER_TEST_NAME, apiServerTest } from '../suites/apiserver/apiServerTest';
 import { openBuild } from '../plans/search/openBuild';
 import { faultsFor } from '../cluster/faults/faults';
-import type { RecordedBuild } from '../record/recorder';
+import type { RecordedBuild } from '../suites/record/recorder';
 import type { ChaosOptions, ChaosResult } from '../stage/options';
-import { runScenario, type ScenarioOptions, type ScenarioRun } from '../runners/runScenario';
-import type { Scenario } from '../runners/scenario';
-import type { runSituation } from '../runners/situationRun';
-import { describeChaosProgress, runChaos, runUnderFaults } from '../runners/underFaults';
-import { Workers } from '../runners/workers';
+import { runScenario, type ScenarioOptions, type ScenarioRun } from '../suites/harness/runScenario';
+import type { Scenario } from '../suites/harness/scenario';
+import type { runSituation } from '../suites/harness/situationRun';
+import { describeChaosProgress, runChaos, runUnderFaults } from '../suites/harness/underFaults';
+import { Workers } from '../suites/harness/workers';
 import type { Slot } from '../time/schedule/job';
-import { checkRequests, type RequestsOptions } from '../searches/requests/requests';
+import { checkRequests, type RequestsOptions } from '../suites/searches/requests/requests';
 import { hasTag, type MakeCluster } from '../stage';
 import { makeTarget, withoutUsers, type TargetChoice } from '../cluster/targets/makeTarget';
-import { clustersOf, validateFully, type ValidateOptions } from '../validate/validate';
+import { clustersOf, validateFully, type ValidateOptions } from '../suites/table/validate';
 import { workloads } from '../stage/workloads';
 
 export interface WorkloadOptions extends Omit<ChaosOptions, 'target' | 'workload' | 'faults'> {

@@ -1,16 +1,16 @@
 /** Every test that `verify` and `chaos` can run, with its name and its usual amount of work. */
-import { API_SERVER_TEST_NAME } from '../apiserver/apiServerTest';
+import { API_SERVER_TEST_NAME } from '../suites/apiserver/apiServerTest';
 import { faults } from '../cluster/faults/faults';
 import { chaosDefaults, OPERATIONS_MIN } from '../stage/options';
 import { profiles, type ProfileName } from '../stage/workloads/profile';
-import { scenarioOf, type Scenario } from '../runners/scenario';
-import { underFaults } from '../runners/underFaults';
-import { CASES_DEFAULT, EXPLORE } from '../searches/explore/explore';
+import { scenarioOf, type Scenario } from '../suites/harness/scenario';
+import { underFaults } from '../suites/harness/underFaults';
+import { CASES_DEFAULT, EXPLORE } from '../suites/searches/explore/explore';
 import { hasTag } from '../stage';
-import { scenarios, situations } from '../suite';
-import { quickMemory } from '../suite/resources/memory';
-import { quickLag } from '../suite/snapshots/lag';
-import { API } from '../validate/results';
+import { scenarios, situations } from '../suites/fixed';
+import { quickMemory } from '../suites/fixed/resources/memory';
+import { quickLag } from '../suites/fixed/snapshots/lag';
+import { API } from '../suites/table/results';
 import { workloadNames, workloads } from '../stage/workloads';
 import { REQUESTS, SIMULATION } from './kinds/searches';
 import { SITUATIONS } from './kinds/situations';

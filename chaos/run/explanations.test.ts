@@ -6,10 +6,10 @@ import { legacyFailure, reportWith } from '../../reports/verdict/testing';
 import { withKnown } from '../../reports/verdict/known/knownFailures';
 import { op } from '../../src/history';
 import { planText } from '../plans/format/planFile';
-import { failureOfRow, signatureOfRow } from '../validate/results';
-import { rowsOf } from '../validate/rows';
+import { failureOfRow, signatureOfRow } from '../suites/table/results';
+import { rowsOf } from '../suites/table/rows';
 import { withExplanations } from './explanations';
-import { flawsIn } from '../validate/leads';
+import { flawsIn } from '../suites/table/leads';
 
 const row = rowsOf('etcd').find(({ title }) => title === 'range: keys_only')!;
 const wrong = { result: 'wrong', how: 'got values', wrongRow: row } as const;

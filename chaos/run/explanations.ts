@@ -12,10 +12,10 @@ import { checkIdOf, placeOf } from '../../reports/result/checkNames';
 import { mayBeTorn, ownNames } from '../../reports/verdict/known/knownFailures';
 import { kinds } from '../plans/format/kinds';
 import { parsePlan } from '../plans/format/planFile';
-import { effectsOfRows } from '../validate/effects';
-import { API, signatureOfRow } from '../validate/results';
-import type { Outcomes } from '../validate/validate';
-import type { Row } from '../validate/rows';
+import { effectsOfRows } from '../suites/table/effects';
+import { API, signatureOfRow } from '../suites/table/results';
+import type { Outcomes } from '../suites/table/validate';
+import type { Row } from '../suites/table/rows';
 import { conditionsOf } from '../plans/triage/conditions';
 
 type Failure = PropertyResult & { readonly finding: Finding };

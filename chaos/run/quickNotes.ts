@@ -2,10 +2,10 @@
 import { diagnose, groupDigits, overallVerdict, verdictLabels } from '../../reports';
 import { counted, listed } from '../../src/base/helpers/words';
 import { profiles, type ProfileName } from '../stage/workloads/profile';
-import { needsMinutes } from '../runners/situation';
-import { RANDOM_SEQUENCES } from '../searches/requests/part';
+import { needsMinutes } from '../suites/harness/situation';
+import { RANDOM_SEQUENCES } from '../suites/searches/requests/part';
 import { hasTag, isInProfile } from '../stage';
-import { situations } from '../suite';
+import { situations } from '../suites/fixed';
 import type { TargetChoice } from '../cluster/targets/makeTarget';
 import { quickWork, usualWork } from './catalogue';
 import { describeWork } from './kinds/workloads';

@@ -1,12 +1,12 @@
 /** Turns the flags of a command into tests. A full run, `--quick` and `chaos` are its presets. */
-import { API_SERVER_TEST_NAME } from '../apiserver/apiServerTest';
+import { API_SERVER_TEST_NAME } from '../suites/apiserver/apiServerTest';
 import { NOT_SENT_BY_KUBERNETES, profiles, type ProfileName } from '../stage/workloads/profile';
 import type { Amount } from '../time/schedule/job';
-import { EXPLORE } from '../searches/explore/explore';
-import { skippedResults } from '../searches/requests/results';
+import { EXPLORE } from '../suites/searches/explore/explore';
+import { skippedResults } from '../suites/searches/requests/results';
 import type { RunSettings } from '../stage/test';
-import { scenarios } from '../suite';
-import { API } from '../validate/results';
+import { scenarios } from '../suites/fixed';
+import { API } from '../suites/table/results';
 import {
   allWorkloadNames,
   basicSituations,

@@ -12,7 +12,7 @@ import type { ChaosResult } from '../stage/options';
 import type { ProfileName } from '../stage/workloads/profile';
 import type { Job, Slot } from '../time/schedule/job';
 import { Scheduler } from '../time/schedule/scheduler';
-import type { Validated } from '../validate/validate';
+import type { Validated } from '../suites/table/validate';
 import type { Build } from './build';
 
 export interface Test {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { PropertyResult } from '../../reports';
 import { ResponsiveTime } from '../time/clock';
 import { FaultyStore } from '../testing/faultyStores/faultyStore';
-import { runChaos } from '../runners/underFaults';
+import { runChaos } from '../suites/harness/underFaults';
 import type { Cluster, RunningCluster } from '../cluster/targets/target';
 import { endpoints } from '../cluster/targets/live/endpoints';
 import { referenceProcess } from '../cluster/targets/processes/referenceProcess';

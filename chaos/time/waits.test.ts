@@ -6,7 +6,7 @@ import { Scene } from '../plans/execute/scene';
 import { Stage } from '../stage';
 import { findHangs } from '../stage/hangs';
 import { stubCluster, stubStatus } from '../stage/testing';
-import { untilServes } from '../suite/snapshots/leftBehind';
+import { untilServes } from '../suites/fixed/snapshots/leftBehind';
 import { untilReady } from '../cluster/targets/clusterStart';
 import { VirtualMachine } from '../testing/virtualMachine';
 import { pause, waitUntil, withTimeout } from './wait';

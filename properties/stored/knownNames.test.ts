@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 
 import { formerSignatureOf } from '../../chaos/stage/checks/crash';
 import { kinds } from '../../chaos/plans/format/kinds';
-import { situations } from '../../chaos/suite';
+import { situations } from '../../chaos/suites/fixed';
 import type { Defect } from '../../chaos/plans/triage/defects';
 import { findingOfDefect } from '../../chaos/plans/search/results';
 import { parseKnownFailures } from '../../reports';

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 
-import { allCalls, factOf } from '../../chaos/record/calls/call';
-import { keyOf } from '../../chaos/record/facts';
-import { rowsPart } from '../../chaos/record/parts/rows';
-import { parseRecord, recordText } from '../../chaos/record/recordFile';
+import { allCalls, factOf } from '../../chaos/suites/record/calls/call';
+import { keyOf } from '../../chaos/suites/record/facts';
+import { rowsPart } from '../../chaos/suites/record/parts/rows';
+import { parseRecord, recordText } from '../../chaos/suites/record/recordFile';
 import { storedBy } from './testing/versions';
 
 const text = gunzipSync(readFileSync(storedBy('87882448', 'record.jsonl.gz'))).toString();

@@ -1,5 +1,5 @@
 /** Tests to which builds a listed defect applies: by their version, and by its plans. */
-import { savedSituations } from '../../chaos/runners/savedPlans';
+import { savedSituations } from '../../chaos/suites/harness/savedPlans';
 import { findingKinds, findingOf } from '../../models';
 import type { Replay } from '../result/changes';
 import { withKnown } from '../verdict/known/knownFailures';

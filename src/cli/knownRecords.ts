@@ -2,8 +2,8 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join, parse } from 'node:path';
 
-import type { StoredRecord } from '../../chaos/record/facts';
-import { parseRecord, recordText } from '../../chaos/record/recordFile';
+import type { StoredRecord } from '../../chaos/suites/record/facts';
+import { parseRecord, recordText } from '../../chaos/suites/record/recordFile';
 import { rewriteText } from '../base/runtime/writeAtomically';
 import { sum } from '../base/helpers/lists';
 import { MIB } from '../base/helpers/sizes';

@@ -1,5 +1,5 @@
 import { scenarios, situations } from '../../chaos';
-import { leftOutNotes } from '../../chaos/runners/runSituations';
+import { leftOutNotes } from '../../chaos/suites/harness/runSituations';
 import { buildProgram } from './program';
 
 async function outputOf(...words: string[]): Promise<string> {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { op } from '../../../src/history';
-import { soloClusters } from '../../searches/requests/testing/soloCluster';
+import { soloClusters } from '../../suites/searches/requests/testing/soloCluster';
 import type { Step } from '../format/plan';
 import { Ground } from './ground';
 

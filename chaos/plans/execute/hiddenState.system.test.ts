@@ -5,9 +5,9 @@ import { join } from 'node:path';
 
 import { PutRequest } from '../../../src/api';
 import { op } from '../../../src/history';
-import { soloClusters } from '../../searches/requests/testing/soloCluster';
+import { soloClusters } from '../../suites/searches/requests/testing/soloCluster';
 import type { MakeCluster } from '../../stage';
-import { clusterWithDefect } from '../../suite/testing/plants';
+import { clusterWithDefect } from '../../suites/fixed/testing/plants';
 import type { Plan } from '../format/plan';
 import { Ground } from './ground';
 

@@ -3,7 +3,7 @@ import { findingKinds } from '../../../models';
 import { changeSections } from '../../../reports/result/changeText';
 import { op } from '../../../src/history';
 import { create } from '../../../src/etcd/kubernetes/requests';
-import { requestsFinding } from '../../searches/requests/findings';
+import { requestsFinding } from '../../suites/searches/requests/findings';
 import { hasFault, restart, type Plan, type Step } from '../format/plan';
 import { parsePlan } from '../format/planFile';
 import { without } from '../format/shapes';

@@ -5,7 +5,7 @@ import { inconclusive, type CheckResult } from '../../../reports';
 import { timedSteps, type DrillFigures, type TimedStep } from '../../../reports/result/drills';
 import { formatSeconds } from '../../../reports/result/runReport';
 import { bytesText } from '../../../src/etcd/advice';
-import { decided } from '../../runners/scenario';
+import { decided } from '../../suites/harness/scenario';
 
 export type StepName = TimedStep | 'data';
 

@@ -17,7 +17,7 @@ import { isInternalError } from '../../../src/base/helpers/internalError';
 import { GIB, MIB } from '../../../src/base/helpers/sizes';
 import { listed } from '../../../src/base/helpers/words';
 import { emptyReport, reportOf, type ReportOptions } from '../../run/report';
-import { decided } from '../../runners/scenario';
+import { decided } from '../../suites/harness/scenario';
 import { Stage } from '../../stage';
 import { isNotCapable } from '../../cluster/targets/target';
 import { WaitTimeout } from '../../time/wait';

@@ -2,11 +2,11 @@
 import { overallVerdict, skipped, verdictLabels } from '../../../reports';
 import { sum } from '../../../src/base/helpers/lists';
 import type { ChaosResult } from '../../stage/options';
-import type { Scenario } from '../../runners/scenario';
+import type { Scenario } from '../../suites/harness/scenario';
 import type { Job } from '../../time/schedule/job';
 import { hasTag, notRunResult } from '../../stage';
 import type { RunSettings } from '../../stage/test';
-import { API } from '../../validate/results';
+import { API } from '../../suites/table/results';
 import { shares, TIMED_SECONDS_MIN } from '../../time/budget';
 import { singleJobTest, type Session, type Test } from '../test';
 import { SIMULATION } from './searches';

@@ -5,12 +5,12 @@ import { inconclusive, type PropertyResult } from '../../../reports';
 import { checkNameOf } from '../../../reports/result/checkNames';
 import { beside } from '../../time/quiet';
 import { EarlyScripts } from '../../stage/script/runScripts';
-import { SituationJobs } from '../../runners/runSituations';
-import { checkOf, type Situation } from '../../runners/situation';
-import { hasPassed, situationResults } from '../../runners/situationResults';
-import type { SituationRun } from '../../runners/situationRun';
+import { SituationJobs } from '../../suites/harness/runSituations';
+import { checkOf, type Situation } from '../../suites/harness/situation';
+import { hasPassed, situationResults } from '../../suites/harness/situationResults';
+import type { SituationRun } from '../../suites/harness/situationRun';
 import { hasTag, isInProfile } from '../../stage';
-import { situations } from '../../suite';
+import { situations } from '../../suites/fixed';
 import { singleJobTest, skippedTest, tested, type Session, type Test } from '../test';
 
 export const SITUATIONS = 'situations';

@@ -6,7 +6,7 @@ import { groupDigits, hasResponse, inconclusive, skipped } from '../../../report
 import { describeInternalError, isInternalError } from '../../../src/base/helpers/internalError';
 import { sum } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
-import { API_SERVER_TEST_NAME } from '../../apiserver/apiServerTest';
+import { API_SERVER_TEST_NAME } from '../../suites/apiserver/apiServerTest';
 import {
   chaosDefaults,
   OPERATIONS_MIN,
@@ -14,7 +14,7 @@ import {
   type ChaosResult,
 } from '../../stage/options';
 import type { Amount, Slot } from '../../time/schedule/job';
-import { agreementCheck } from '../../searches/requests/checks';
+import { agreementCheck } from '../../suites/searches/requests/checks';
 import { TargetError } from '../../cluster/targets/target';
 import { shares } from '../../time/budget';
 import type { WorkloadOptions } from '../build';

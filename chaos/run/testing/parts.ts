@@ -2,9 +2,9 @@
 import type { CheckResult, RunReport } from '../../../reports';
 import { thisMachine } from '../../time/machine';
 import type { ChaosResult } from '../../stage/options';
-import { runScenario, type ScenarioOptions } from '../../runners/runScenario';
-import { SituationJobs, type SituationsOptions } from '../../runners/runSituations';
-import type { Scenario } from '../../runners/scenario';
+import { runScenario, type ScenarioOptions } from '../../suites/harness/runScenario';
+import { SituationJobs, type SituationsOptions } from '../../suites/harness/runSituations';
+import type { Scenario } from '../../suites/harness/scenario';
 import { Scheduler } from '../../time/schedule/scheduler';
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import { buildOf, type Build } from '../build';

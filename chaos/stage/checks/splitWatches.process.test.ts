@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { diagnose } from '../../../reports';
 import { op } from '../../../src/history';
-import { runChaos } from '../../runners/underFaults';
+import { runChaos } from '../../suites/harness/underFaults';
 import { endpoints } from '../../cluster/targets/live/endpoints';
 import { FaultyStore } from '../../testing/faultyStores/faultyStore';
 import { watchDefects } from '../../testing/faultyStores/watchDefects';

@@ -8,7 +8,7 @@ import type { Script } from '../../../reports/result/runReport';
 import { AuthService } from '../../../src/api';
 import { op } from '../../../src/history';
 import { Stage } from '..';
-import { Listener } from '../../suite/watches/listener';
+import { Listener } from '../../suites/fixed/watches/listener';
 import { makeTarget, type TargetChoice } from '../../cluster/targets/makeTarget';
 import { launchOf, type Launch } from './control';
 import { correctEvents, correctOutput } from './correct';

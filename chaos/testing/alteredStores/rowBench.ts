@@ -3,8 +3,8 @@ import type { ProfileName } from '../../stage/workloads/profile';
 import { Stage } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
-import { Attempts, withMismatch, type Attempt } from '../../validate/attempts';
-import type { Row } from '../../validate/rows';
+import { Attempts, withMismatch, type Attempt } from '../../suites/table/attempts';
+import type { Row } from '../../suites/table/rows';
 import { quickTimings } from '..';
 import { startFront, type Alteration } from './front';
 

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { endpoints, runChaos, workloads } from '../../../chaos';
 import { checkRules } from '../../../chaos/stage/checks/testing';
 import { finalJudgeOptions } from '../../../chaos/stage/checks/judgeOptions';
-import { leaseCheckOptions } from '../../../chaos/suite/leases/manyLeases';
+import { leaseCheckOptions } from '../../../chaos/suites/fixed/leases/manyLeases';
 import { Stage } from '../../../chaos/stage';
 import type { PropertyResult } from '../../../reports';
 import { EtcdClient } from '../../etcd/client';

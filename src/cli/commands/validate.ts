@@ -7,9 +7,9 @@ import {
   validateWithRecord,
   type Validation,
 } from '../../../chaos/baseline/validation';
-import { failureOfRow, resultsOfTable } from '../../../chaos/validate/results';
-import { rowsNamed } from '../../../chaos/validate/rows';
-import { clustersOf, validateFully } from '../../../chaos/validate/validate';
+import { failureOfRow, resultsOfTable } from '../../../chaos/suites/table/results';
+import { rowsNamed } from '../../../chaos/suites/table/rows';
+import { clustersOf, validateFully } from '../../../chaos/suites/table/validate';
 import {
   apiMarkdown,
   apiPage,

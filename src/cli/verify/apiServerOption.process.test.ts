@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { apiServerTest, runUnderFaults } from '../../../chaos';
-import { startShapeStore } from '../../../chaos/apiserver/testing/shapeStore';
+import { startShapeStore } from '../../../chaos/suites/apiserver/testing/shapeStore';
 import { ROOTED_KEY } from '../../../chaos/cluster/targets/live/footprint';
 import { EtcdClient, FROM_KEY } from '../../etcd/client';
 import { checkApiServerOption, type ApiServerFlags } from './apiServerOption';

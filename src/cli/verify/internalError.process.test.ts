@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { workloads } from '../../../chaos';
 import { runScenarioList, runSuite, workloadTests } from '../../../chaos/run/testing/parts';
-import { underFaults } from '../../../chaos/runners/underFaults';
+import { underFaults } from '../../../chaos/suites/harness/underFaults';
 import { endpoints } from '../../../chaos/cluster/targets/live/endpoints';
 import { catalogue } from '../../../models/rules/catalogue';
 import { overallVerdict } from '../../../reports';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { Random, reportOf, runChaos, workloadNames, workloads } from '../../../chaos';
-import { checkRequests } from '../../../chaos/searches/requests/requests';
+import { checkRequests } from '../../../chaos/suites/searches/requests/requests';
 import { endpoints } from '../../../chaos/cluster/targets/live/endpoints';
 import { describeSearch } from '../../../properties/setup/describeSearch';
 import { propertyRuns } from '../../../properties/setup/propertyRuns';

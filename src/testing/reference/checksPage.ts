@@ -86,7 +86,7 @@ function memberChecks(): readonly TitledCheck[] {
 }
 
 function requestChecks(): readonly TitledCheck[] {
-  return checksDeclaredIn('chaos/searches/requests/checks.ts');
+  return checksDeclaredIn('chaos/suites/searches/requests/checks.ts');
 }
 
 /** Returns the ids of the checks of `crucible verify` and of the searches of `crucible chaos`. */

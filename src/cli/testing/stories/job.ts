@@ -9,7 +9,7 @@ import { offeredFlags } from '../../../../chaos/plans/format/flags';
 import type { Ground } from '../../../../chaos/plans/execute/ground';
 import { Random } from '../../../../chaos/time/random';
 import { emptyReport } from '../../../../chaos/run/report';
-import { explore } from '../../../../chaos/searches/explore/explore';
+import { explore } from '../../../../chaos/suites/searches/explore/explore';
 import type { Stage } from '../../../../chaos/stage';
 import type { Finding } from '../../../../models';
 import { overallVerdict, requireEvidence, type RunReport } from '../../../../reports';

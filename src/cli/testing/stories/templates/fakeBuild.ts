@@ -10,13 +10,13 @@ import { planText } from '../../../../../chaos/plans/format/planFile';
 import type { Ground } from '../../../../../chaos/plans/execute/ground';
 import type { Random } from '../../../../../chaos/time/random';
 import type { Build } from '../../../../../chaos/run/build';
-import type { ScenarioOptions } from '../../../../../chaos/runners/runScenario';
-import { explore, EXPLORE, roomFor } from '../../../../../chaos/searches/explore/explore';
+import type { ScenarioOptions } from '../../../../../chaos/suites/harness/runScenario';
+import { explore, EXPLORE, roomFor } from '../../../../../chaos/suites/searches/explore/explore';
 import { hasTag, notRunResult, noVerdict, pass } from '../../../../../chaos/stage';
 import type { Cluster } from '../../../../../chaos/cluster/targets/target';
 import type { TargetChoice } from '../../../../../chaos/cluster/targets/makeTarget';
-import { rowsOf, type Row } from '../../../../../chaos/validate/rows';
-import type { Outcome } from '../../../../../chaos/validate/validation';
+import { rowsOf, type Row } from '../../../../../chaos/suites/table/rows';
+import type { Outcome } from '../../../../../chaos/suites/table/validation';
 import { pause } from '../../../../../chaos/time/wait';
 import { findingKinds, findingOf, type Finding } from '../../../../../models';
 import { answers, failed, inconclusive, passed, type CheckResult } from '../../../../../reports';
@@ -24,7 +24,7 @@ import { op } from '../../../../history';
 import { FakeStore, type Weather } from '../fakeStore';
 import { drawn, scope, stageOf } from '../job';
 import { OPTION_ROW, SAVED_SITUATION, type FakeDefect } from './defects';
-import { rowsPart } from '../../../../../chaos/record/parts/rows';
+import { rowsPart } from '../../../../../chaos/suites/record/parts/rows';
 
 export interface Conditions {
   /** How many times as long as usual everything takes. */

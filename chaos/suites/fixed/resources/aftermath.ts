@@ -1,0 +1,109 @@
+/** The checks at the end of a test: no watch got an excess response, and nothing is left behind. */
+import type { FindingKind } from '../../../../models';
+import { firstResult } from '../../../../src/base/helpers/lists';
+import { Control, ResponsiveTime } from '../../../time/clock';
+import { violation, unlessUnsupported, type FailVerdict, type Stage } from '../../../stage';
+import { withinResponsiveTime } from '../responsiveWait';
+import type { Situation } from '../../harness/situation';
+import { auditsByStage } from '../watches/listener';
+import { gaugesOf, type Gauges } from './gauges';
+
+/** For how much responsive time a gauge may stay too high without falling. */
+const SETTLE_MS = 15_000;
+/** Most gauges recover at once, so the pause between samples starts short and doubles. */
+const pauseMs = { first: 25, longest: 500 };
+
+const LEASE_LIMIT_MS = 5_000;
+
+const watchGauges = ['etcd_debugging_mvcc_watcher_total', 'etcd_debugging_mvcc_watch_stream_total'];
+
+const leftBehind: FindingKind = {
+  kind: 'left-behind',
+  failureTitle: 'A member still counted watches after their clients had closed them',
+  category: 'resources',
+};
+
+/** Returns the gauges that `isWrong` rejects, as text, once they have stopped recovering. */
+export async function unrecoveredGauges(
+  stage: Stage,
+  endpoint: number,
+  before: Gauges,
+  isWrong: (name: string, growth: number) => boolean,
+): Promise<string | undefined> {
+  let lowestSum = Infinity;
+  const control = new Control(stage.cluster.access.latency?.ms);
+  using time = new ResponsiveTime({ isStopped: () => control.isLate });
+  for (let waitMs = pauseMs.first; ; waitMs = Math.min(pauseMs.longest, 2 * waitMs)) {
+    const now = await control.run(() => gaugesOf(stage, endpoint));
+    const growthOf = (name: string): number => now.get(name)! - before.get(name)!;
+    const wrong = [...now.keys()].filter(
+      (name) => before.has(name) && isWrong(name, growthOf(name)),
+    );
+    if (wrong.length === 0) return undefined;
+    const sum = wrong.reduce((total, name) => total + Math.abs(growthOf(name)), 0);
+    if (sum < 0.9 * lowestSum) {
+      lowestSum = sum;
+      time.restart();
+    }
+    if (time.hasReached(SETTLE_MS)) {
+      const changes = wrong.map((name) => `${name} ${now.get(name)}, was ${before.get(name)}`);
+      return `${changes.join('; ')}, unchanged for ${SETTLE_MS / 1_000} s`;
+    }
+    await stage.sleep(waitMs);
+  }
+}
+
+/** Adds the end-of-test checks to a test that closes all its watches before it returns. */
+export function withAftermathChecks(situation: Situation): Situation {
+  const run: Situation['run'] = async (stage, context) => {
+    const baselines = await Promise.all(
+      stage.names.map((_, endpoint) => gaugesOf(stage, endpoint).catch(unlessUnsupported)),
+    );
+    const verdict = await situation.run(stage, context);
+    if (verdict.verdict === 'fail') return verdict;
+    const failure = firstResult(auditsByStage.get(stage) ?? [], (audit) => audit.firstFailure());
+    if (failure !== undefined || verdict.verdict !== 'ok') return failure ?? verdict;
+    const isLeak = (name: string, growth: number) => growth > 0 && watchGauges.includes(name);
+    for (const [endpoint, before] of baselines.entries()) {
+      if (before === undefined) continue;
+      const leak = await unrecoveredGauges(stage, endpoint, before, isLeak).catch(
+        unlessUnsupported,
+      );
+      if (leak === undefined) continue;
+      const actual = `${stage.names[endpoint]} reports ${leak}`;
+      return violation(actual, 'the earlier values', { kind: leftBehind });
+    }
+    return verdict;
+  };
+  return { ...situation, run };
+}
+
+const leaseLeftBehind: FindingKind = {
+  kind: 'lease-left-behind',
+  failureTitle: 'A member still listed a lease that had ended',
+  category: 'resources',
+};
+
+/**
+ * Fails if a member keeps listing one of these ended leases. etcd has no gauge of its leases, so
+ * the list takes its place. A store that cannot list leases passes.
+ */
+export async function listedLease(
+  stage: Stage,
+  ended: readonly string[],
+): Promise<FailVerdict | undefined> {
+  for (const endpoint of stage.names.keys()) {
+    let failure: FailVerdict | undefined;
+    // A member lists leases from its own memory, so it may lag behind the others.
+    await withinResponsiveTime(stage, LEASE_LIMIT_MS, async () => {
+      const step = await stage.client.leaseLeases({ endpoint });
+      const id =
+        step.type === 'ok' ? step.value.leases.find((id) => ended.includes(id)) : undefined;
+      const details = { step, kind: leaseLeftBehind };
+      failure = id === undefined ? id : violation(`lease ${id}`, 'no such lease', details);
+      return failure === undefined;
+    });
+    if (failure !== undefined) return failure;
+  }
+  return undefined;
+}

@@ -1,0 +1,94 @@
+/** The entry point of a process that runs the tasks of `workers.ts`. */
+import { setMaxListeners } from 'node:events';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+
+import { situations } from '../fixed';
+import { inlineLess } from '../../../src/base/runtime/inlining';
+import { Ground, type GroundOptions } from '../../plans/execute/ground';
+import type { Counterexample } from '../../plans/triage/defects';
+import { mayGoPast, observe } from '../../plans/triage/replay';
+import { holdOthersWith } from '../../time/quiet';
+import { scriptInputs } from '../../stage/script/variables';
+import { OutOfTime } from '../../stage';
+import { makeTarget } from '../../cluster/targets/makeTarget';
+import { runSituation } from './situationRun';
+import type { FromWorker, HoldMessage, Outcomes, StartMessage, Tasks, ToWorker } from './workers';
+
+const controllers = new Map<number, AbortController>();
+
+function send(message: FromWorker | HoldMessage): void {
+  // A failed send means that the parent has exited, which the `disconnect` handler deals with.
+  process.send!(message, () => undefined);
+}
+
+type Means = Pick<GroundOptions, 'signal' | 'makeCluster'>;
+
+function situation(
+  id: number,
+  task: Tasks['situation'],
+  means: Means,
+): Promise<Outcomes['situation']> {
+  const test = situations.find(({ name }) => name === task.name)!;
+  return runSituation(test, task.attempt, {
+    ...task,
+    ...means,
+    onNotice: (text) => send({ type: 'notice', id, text }),
+    onProgress: (text) => send({ type: 'progress', id, text }),
+    onTarget: (target) => send({ type: 'target', id, target }),
+  });
+}
+
+async function generatedCase(
+  id: number,
+  task: Tasks['case'],
+  means: Means,
+): Promise<Outcomes['case']> {
+  const directory = join(task.directory, `task-${id}`);
+  const found: Counterexample[] = [];
+  const result = await observe(new Ground({ ...task, ...means, directory }), task.plan, {
+    goesPast: (failure) => mayGoPast(task.familiar, failure),
+    onOther: (one) => found.push(one),
+  }).catch((error: Error) => error);
+  await rm(directory, { recursive: true, force: true });
+  return { found, result };
+}
+
+async function start({ type, task, id, target }: StartMessage): Promise<void> {
+  const controller = new AbortController();
+  const { signal } = controller;
+  // Every waiting request adds listeners to this signal.
+  setMaxListeners(0, signal);
+  controllers.set(id, controller);
+  const means: Means = {
+    signal,
+    makeCluster: (directory, options) => makeTarget(target, directory, options, signal),
+  };
+  const outcome = await (type === 'case'
+    ? generatedCase(id, task, means)
+    : situation(id, task, means));
+  controllers.delete(id);
+  send({ type: 'end', id, outcome, scriptInputs });
+  scriptInputs.clear();
+}
+
+let onHeld = (): void => undefined;
+
+inlineLess();
+holdOthersWith(async (work) => {
+  await new Promise<void>((resolve) => {
+    onHeld = resolve;
+    send({ type: 'hold' });
+  });
+  return work().finally(() => send({ type: 'release' }));
+});
+process.on('message', (message: ToWorker) => {
+  if ('task' in message) void start(message);
+  else if (message.type === 'held') onHeld();
+  else {
+    const reason = message.isOutOfTime ? new OutOfTime() : new Error('the test was stopped');
+    controllers.get(message.id)?.abort(reason);
+  }
+});
+// The exit handlers of the process registry remove any members and mounts that are left.
+process.on('disconnect', () => process.exit());

@@ -1,0 +1,361 @@
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { withKnown } from '../../../reports';
+import { changeSections } from '../../../reports/result/changeText';
+import { crashFinding } from '../../stage/checks/crash';
+import type { Build } from '../../run/build';
+import { Undecided, Unsupported } from '../../stage';
+import { Random } from '../../time/random';
+import { MachineBusy } from '../../time/clock';
+import { callers, ways } from './calls/settings';
+import { compareRecords } from './compareRecords';
+import type { Fact, Part, Recording, Seen } from './facts';
+import { Recorder } from './recorder';
+import { mergedRuns, parseRecord, recordText } from './recordFile';
+import { resultsOfRecords } from './results';
+
+/** Returns the facts of the run with this number. */
+type Behaviour = (run: number, recording: Recording, part: string) => readonly Fact[];
+
+const machine = {
+  cores: 8,
+  cpuTimes: () => ({ idleMs: 0, totalMs: 0, ownMs: 0 }),
+  freeBytes: () => Infinity,
+};
+const place = {
+  profile: 'etcd',
+  directory: join(tmpdir(), 'crucible-no-record'),
+  signal: new AbortController().signal,
+} as const;
+const store = { name: 'etcd', how: '', memberCount: 1 };
+const served = { outcome: 'served' };
+const denied = { outcome: 'denied', code: 'permissionDenied', error: 'permission denied' };
+const rejected = { outcome: 'rejected', code: 'internal', error: 'out of sync' };
+
+const call = (subject: string, seen: Seen, more: Partial<Fact> = {}): Fact => ({
+  kind: 'call',
+  subject,
+  seen,
+  ...more,
+});
+const row = (seen: Seen, errors: string[] = []): Fact =>
+  call('put and get', seen, {
+    kind: 'row',
+    row: { title: 'put and get', basis: undefined, errors },
+  });
+const always =
+  (...facts: Fact[]): Behaviour =>
+  () =>
+    facts;
+
+function recorderOf(behaviour: Behaviour): Recorder {
+  let run = 0;
+  const record: Build['record'] = ({ name }, recording) => {
+    for (const fact of behaviour(run++, recording, name)) recording.add(fact);
+    return Promise.resolve();
+  };
+  return new Recorder({ record } as Build, place);
+}
+
+async function storedText(behaviour: Behaviour): Promise<string> {
+  const [recorder, part] = [recorderOf(behaviour), { name: 'a' } as Part];
+  return recordText(
+    new Map([['a', mergedRuns([await recorder.record(part), await recorder.record(part)])]]),
+  );
+}
+
+async function compare(
+  old: Behaviour | string,
+  now: Behaviour,
+  { names = ['a'], failsOnChange = false } = {},
+) {
+  const compared = await compareRecords({
+    parts: names.map((name) => ({ name }) as Part),
+    baseline: typeof old === 'string' ? parseRecord(old) : recorderOf(old),
+    target: recorderOf(now),
+    machine,
+    onProgress: () => undefined,
+  });
+  const results = resultsOfRecords(compared, { profile: 'etcd', failsOnChange });
+  const lines = changeSections({ baseline: { ...results, target: store } })
+    .filter(({ kind }) => kind !== 'skipped')
+    .flatMap(({ title, items }) =>
+      items.map(({ text }) => `${title}: ${text.replace(/ \((failed|seen) .*/, '')}`),
+    );
+  return { ...results, lines };
+}
+
+const crashing =
+  (caller = 'main.serve'): Behaviour =>
+  (_, recording) => {
+    const crash = {
+      process: 'm1',
+      exit: 'exit code 2',
+      isPanic: true,
+      reason: 'nil',
+      function: 'kv.sort',
+      caller,
+    };
+    recording.incidents.push({
+      finding: crashFinding(crash, ''),
+      lines: ['sort_order=99'],
+      subject: 'Range',
+    });
+    return [call('Put', served), call('Range', { outcome: 'crash' }, { form: 'sort_order=99' })];
+  };
+const surviving = always(call('Put', served), call('Range', rejected, { form: 'sort_order=99' }));
+
+describe('one change is one line', () => {
+  const byCaller = (subject: string, allowed: string[]) =>
+    Object.entries(callers).flatMap(([name, condition]) =>
+      ['', 'linearizable=true'].map((form) =>
+        call(subject, allowed.includes(name) ? served : denied, { form, conditions: [condition] }),
+      ),
+    );
+  const everyone = Object.keys(callers);
+
+  it.each([
+    [everyone, ['root'], 'MemberList now needs the root role'],
+    [['root'], everyone, 'MemberList no longer needs the root role'],
+    [everyone, everyone.slice(2), 'MemberList now needs a login'],
+    [['root', 'guest'], ['root'], 'MemberList is now denied for a user without roles'],
+  ])('if a call was open to %j and is now open to %j', async (was, is, line) => {
+    const { lines } = await compare(
+      always(...byCaller('MemberList', was)),
+      always(...byCaller('MemberList', is)),
+    );
+    expect(lines).toEqual([`Regressions: ${line}`]);
+  });
+
+  it('if one way in changes many calls, each in its own manner', async () => {
+    const calls = (seenOf: (name: string) => Seen) =>
+      always(
+        ...Array.from('ABCDEFGHIJ', (name) =>
+          call(name, seenOf(name), { conditions: [ways.proxy] }),
+        ),
+      );
+    const { lines } = await compare(
+      calls(() => served),
+      calls((error) => ({ ...rejected, error })),
+    );
+    expect(lines).toEqual([expect.stringContaining(ways.proxy)]);
+  });
+
+  it('whose name does not accept the same change of a further call', async () => {
+    const nameOf = async (...calls: string[]) => {
+      const [old, now] = [everyone, ['root']].map((allowed) =>
+        always(...calls.flatMap((one) => byCaller(one, allowed))),
+      );
+      return (await compare(old!, now!)).checks.map(({ finding }) => finding!.signature);
+    };
+    const [one, two] = [await nameOf('Alarm'), await nameOf('Alarm', 'Status')];
+    expect([one, two]).toEqual([
+      ['changed:Alarm:served:permissionDenied-permission-denied'],
+      [expect.any(String)],
+    ]);
+    expect(two).not.toEqual(one);
+  });
+
+  it.each<[Fact['kind'], string, Seen, Seen, string]>([
+    [
+      'files',
+      'defragmentation',
+      { 'sync member/snap': 'x' },
+      {},
+      'During defragmentation, a member no longer syncs member/snap',
+    ],
+    ['metric', '/metrics', { a: 'gauge{}', b: 'gauge{}' }, {}, 'The metrics a and b are gone'],
+    [
+      'flag',
+      '--help',
+      { '--max-wals': "'5'" },
+      { '--max-wals': "'1'" },
+      'The flag --max-wals now defaults to "1" instead of "5"',
+    ],
+    [
+      'call',
+      'Range',
+      { count: '2', more: 'true' },
+      { count: '1' },
+      'Range now returns count "1" instead of "2"',
+    ],
+    [
+      'call',
+      'Put',
+      rejected,
+      served,
+      'Put is now served, and was rejected (internal: out of sync)',
+    ],
+    ['upgrade', 'rollback', served, rejected, 'A rollback to the baseline fails: out of sync'],
+  ])('that fails only on request, for a %s of %s', async (kind, subject, was, is, line) => {
+    const builds = [
+      always(call(subject, was, { kind })),
+      always(call(subject, is, { kind })),
+    ] as const;
+    expect(await compare(...builds)).toMatchObject({
+      lines: [`Other changes: ${line}`],
+      checks: [],
+    });
+    const { checks } = await compare(...builds, { failsOnChange: true });
+    const entry = { finding: checks[0]!.finding!.signature, reason: 'wanted' };
+    expect(withKnown({ properties: checks, notes: [], target: store }, [entry], '')).toMatchObject({
+      properties: [{ known: 'wanted' }],
+      notes: [],
+    });
+  });
+
+  it('that is confirmed only once, and takes in the rows that it explains', async () => {
+    const parts: string[] = [];
+    const build =
+      (seen: Seen, own: Fact): Behaviour =>
+      (_, __, part) => {
+        parts.push(part);
+        return part === 'rows'
+          ? [own]
+          : [call('Put', seen, { conditions: part === 'a' ? [] : [ways.proxy] })];
+      };
+    const { lines } = await compare(
+      build(served, row({ result: 'works', Put: 'a' })),
+      build(rejected, row({ result: 'unsupported', Put: 'b' }, [rejected.error])),
+      { names: ['a', 'b', 'rows'] },
+    );
+    expect(lines).toEqual([
+      'Regressions: Put is now rejected (internal: out of sync) (explains 1 other failure)',
+    ]);
+    expect(parts.filter((part) => part === 'b')).toHaveLength(2);
+  });
+
+  it('although a write of a plan changes all later responses', async () => {
+    const step = (mayWrite: boolean) => ({
+      step: { mayWrite, plan: { cluster: { members: 1 }, steps: [] } },
+    });
+    const plan =
+      (seen: Seen, count: string): Behaviour =>
+      (run) => [
+        call('LeaseGrant', { ...served, ID: `${count} ${run}` }, step(true)),
+        call('Put', seen, step(true)),
+        call('Range', { ...served, count }, step(false)),
+      ];
+    expect((await compare(plan(served, '1'), plan(rejected, '0'))).lines).toEqual([
+      expect.stringContaining('Put is now rejected'),
+    ]);
+  });
+});
+
+it.each<[Seen, Seen, string]>([
+  [
+    { result: 'works' },
+    { result: 'differs' },
+    'Regressions: The row "put and get" now differs from etcd',
+  ],
+  [
+    { result: 'wrong', how: 'a', Put: '1' },
+    { result: 'wrong', how: 'b', Put: '2' },
+    'Regressions: The row "put and get" is wrong in a new way',
+  ],
+  [
+    { result: 'wrong', how: 'a', Put: '1' },
+    { result: 'wrong', how: 'b', Put: '1' },
+    'In both builds: The row "put and get" fails',
+  ],
+  [{ result: 'wrong' }, { result: 'works' }, 'Fixed: The row "put and get" now works'],
+])('a row that was %j and is %j gives "%s"', async (was, is, line) => {
+  expect((await compare(always(row(was)), always(row(is)))).lines).toEqual([line]);
+});
+
+it('a wrong row that the baseline cannot test does not pass', async () => {
+  const put = call('Put', served);
+  const { findings } = await compare(always(put), always(put, row({ result: 'wrong' })));
+  expect(findings).toMatchObject([{ signature: 'put and get', outcome: 'untried' }]);
+});
+
+describe('a difference must recur', () => {
+  it('so equal builds with a value that a race sets have no change', async () => {
+    const random = new Random('races');
+    const racing: Behaviour = () => [
+      call('Range', { ...served, more: String(random.chance(0.5)) }),
+      call('Put', random.chance(0.8) ? served : rejected),
+    ];
+    for (let i = 0; i < 100; i++)
+      expect(await compare(racing, racing)).toMatchObject({ lines: [], doubt: undefined });
+  });
+
+  it('but a request that is rejected in most runs is a regression', async () => {
+    const { checks } = await compare(always(call('Put', served)), (run) => [
+      call('Put', run % 3 === 1 ? served : rejected),
+    ]);
+    expect(checks).toHaveLength(1);
+  });
+
+  it('so one timeout of a row is no change', async () => {
+    const flaky: Behaviour = (run) => [row({ result: run === 0 ? 'noResponse' : 'works' })];
+    expect(await compare(always(row({ result: 'works' })), flaky)).toMatchObject({
+      lines: [],
+      doubt: undefined,
+    });
+  });
+
+  it('and a single crash leaves the comparison undecided', async () => {
+    const { lines } = await compare(surviving, (run, ...rest) =>
+      (run === 0 ? crashing() : surviving)(run, ...rest),
+    );
+    expect(lines).toEqual(['Not decided: A member crashed in kv.sort']);
+  });
+});
+
+it.each([
+  ['Regressions', surviving, crashing()],
+  ['Fixed', crashing(), surviving],
+  ['In both builds', crashing(), crashing('main.check')],
+])('a crash is listed under "%s", without its request', async (list, old, now) => {
+  expect((await compare(old, now)).lines).toEqual([`${list}: A member crashed in kv.sort`]);
+});
+
+it.each([
+  ['both builds lack it', new Unsupported('no'), new Unsupported('no'), false],
+  ['both builds fail in it', new Undecided('no'), new Undecided('no'), false],
+  ['only the target fails in it', undefined, new Undecided('no'), true],
+  ['the machine is busy', new MachineBusy(), new MachineBusy(), true],
+])('a part is counted or doubted if %s', async (_, ofOld, ofNow, isDoubted) => {
+  const failing =
+    (error: Error | undefined): Behaviour =>
+    (_, __, part) => {
+      if (error && part === 'b') throw error;
+      return [call('Put', served)];
+    };
+  const { doubt, record } = await compare(failing(ofOld), failing(ofNow), { names: ['a', 'b'] });
+  expect([doubt !== undefined, record.skipped.length]).toEqual([isDoubted, isDoubted ? 0 : 1]);
+});
+
+describe('a stored record', () => {
+  it('marks what varies, and still shows a change beside it', async () => {
+    const build =
+      (count: string): Behaviour =>
+      (run) => [call('Range', { ...served, id: String(run), count })];
+    const text = await storedText(build('1'));
+    expect(await compare(text, build('1'))).toMatchObject({ lines: [], record: { varying: 1 } });
+    expect((await compare(text, build('2'))).responses).toMatchObject([
+      { signature: 'Range.count' },
+    ]);
+  });
+
+  it('says which parts it lacks', async () => {
+    const { lines } = await compare(await storedText(surviving), surviving, { names: ['a', 'b'] });
+    expect(lines).toEqual(["Not compared: 1 of the record's 2 parts; use --update-known"]);
+  });
+
+  it('knows a crash without its request', async () => {
+    const text = await storedText(crashing());
+    expect(text).not.toMatch(/Range|99/);
+    expect((await compare(text, crashing())).checks).toEqual([]);
+    expect((await compare(await storedText(surviving), crashing())).checks).toHaveLength(1);
+  });
+
+  it('is read with any line ends, and refused if it is damaged', async () => {
+    const text = await storedText(surviving);
+    expect(recordText(parseRecord(text.replaceAll('\n', '\r\n')))).toBe(text);
+    for (let length = 0; length < text.length - 1; length++)
+      expect(() => parseRecord(text.slice(0, length))).toThrow(/format|end/);
+    expect(() => parseRecord(text.replace('["Put"', '<<<<<<< HEAD\n["Put"'))).toThrow('line 3');
+  });
+});

@@ -1,0 +1,257 @@
+/**
+ * Records a build, and compares that with the record of another.
+ *
+ * Invariant: a change is listed only once a difference with its cause has recurred on new clusters.
+ */
+import { isFailedRow } from '../../../reports/result/apiRows';
+import type { RecordSummary } from '../../../reports/result/changes';
+import { groupBy } from '../../../src/base/helpers/lists';
+import {
+  compareBuilds,
+  hasRecurred,
+  type Compared,
+  type Role,
+  type Tallies,
+} from '../../plans/triage/compareBuilds';
+import { Turns } from '../../time/schedule/limiter';
+import type { Machine } from '../../time/machine';
+import { settleAll } from '../../time/wait';
+import { changesOf, type Change, type Decided } from './changes';
+import { differencesOf, untilDivergence, type Difference } from './differences';
+import { keyOf, Recording, VARIES, type Part, type StoredPart, type StoredRecord } from './facts';
+import { forEachPart, Recorder } from './recorder';
+import { noRuns } from '../../plans/triage/rates';
+
+export interface RecordOptions {
+  readonly parts: readonly Part[];
+  readonly target: Recorder;
+  readonly baseline: Recorder | StoredRecord;
+  readonly machine: Machine;
+  /** Whether the caller reports the rows that fail the table itself. Default false. */
+  readonly checksTable?: boolean;
+  /** Whether a part that is not essential may still start. Default: each may. */
+  readonly hasTime?: () => boolean;
+  readonly onProgress: (text: string) => void;
+}
+
+export interface ComparedRecords {
+  readonly changes: readonly Change[];
+  readonly summary: RecordSummary;
+  /** Why the comparison is incomplete, if it is. */
+  readonly doubt: string | undefined;
+}
+
+interface Examination {
+  /** The calls, rows and other subjects that differ in the first recordings of a part. */
+  readonly subjects: ReadonlySet<string>;
+  readonly done: Promise<readonly Decided[]>;
+}
+
+type Recorded = readonly [old: StoredPart, now: Recording];
+
+/** The most runs on each build for a failure that does not show every time. */
+const runLimits = { recurring: 60, proven: 12, unproven: 3 };
+
+export function compareRecords(options: RecordOptions): Promise<ComparedRecords> {
+  return new RecordComparison(options).run();
+}
+
+/** One sight of a crash or a wrong row proves a defect, while a timeout may be the machine's. */
+function provesItself({ fact, field }: Difference): boolean {
+  return fact.kind === 'crash' || (field === 'result' && fact.seen['result'] === 'wrong');
+}
+
+function topicOf({ fact, cause, direction, field }: Difference): string {
+  return [fact.subject, cause, direction, fact.kind === 'metric' && field].join();
+}
+
+class RecordComparison {
+  private readonly examinations: Examination[] = [];
+  private readonly skipped: string[] = [];
+  private readonly varying = new Set<string>();
+  private readonly turns: Turns;
+  private factCount = 0;
+  private doubt: string | undefined;
+
+  constructor(private readonly options: RecordOptions) {
+    // The reruns of a stored record may be on a live cluster, which takes one at a time.
+    this.turns = new Turns(options.machine, options.baseline instanceof Recorder ? 5 : 1);
+  }
+
+  async run(): Promise<ComparedRecords> {
+    const { parts, baseline, machine, onProgress } = this.options;
+    const recorded = new Map<Part, Recorded | undefined>();
+    let next = 0;
+    const clusterCount = baseline instanceof Recorder ? 2 : 1;
+    await forEachPart(parts, { ...machine, clusterCount }, async (part) => {
+      recorded.set(part, await this.record(part));
+      onProgress(`recorded ${recorded.size} of ${parts.length} parts`);
+      for (; recorded.has(parts[next]!); next++)
+        this.follow(parts[next]!, recorded.get(parts[next]!));
+    }).finally(() => settleAll(this.examinations.map(({ done }) => done)));
+    const decided = (await Promise.all(this.examinations.map(({ done }) => done))).flat();
+    const skipped = [...groupBy(this.skipped, String)].map(([reason, { length }]) => ({
+      reason,
+      count: length,
+    }));
+    const { factCount: facts, varying } = this;
+    const omitted = parts.filter((part) => !recorded.get(part)).map(({ name }) => name);
+    const advice = baseline instanceof Recorder ? 'use more --minutes' : 'use --update-known';
+    if (facts === 0 && parts.length > 0 && decided.length === 0)
+      this.doubt ??= 'no fact was recorded on both builds';
+    return {
+      changes: changesOf(decided),
+      summary: {
+        parts: parts.length - omitted.length,
+        facts,
+        varying: varying.size,
+        skipped: skipped.sort((a, b) => b.count - a.count),
+        ...(omitted.length > 0 && { omitted: { parts: omitted, advice } }),
+      },
+      doubt: this.doubt,
+    };
+  }
+
+  /** Returns nothing if there is no time for the part, or if a stored record lacks it. */
+  private async record(part: Part): Promise<Recorded | undefined> {
+    const { target, baseline, hasTime = () => true } = this.options;
+    if (!part.isEssential && !hasTime()) return undefined;
+    if (baseline instanceof Recorder) {
+      const [old, now] = await settleAll([baseline.first(part), target.first(part)]);
+      return [old!, now!];
+    }
+    const old = baseline.get(part.name);
+    return old && [old, await target.first(part)];
+  }
+
+  /** A part waits for the earlier ones that differ alike, so that a change is confirmed once. */
+  private follow(part: Part, recorded: Recorded | undefined): void {
+    if (recorded === undefined) return;
+    const differences = differencesOf(...recorded);
+    const names = differences.map(({ fact, field }) =>
+      fact.kind === 'row' ? field : fact.subject,
+    );
+    const earlier = this.examinations.filter(({ subjects }) =>
+      names.some((name) => subjects.has(name)),
+    );
+    const done = Promise.all(earlier.map((one) => one.done)).then((decided) =>
+      this.examine(part, recorded, differences, decided.flat()),
+    );
+    // `run` reports the error.
+    done.catch(() => undefined);
+    this.examinations.push({ subjects: new Set(names), done });
+  }
+
+  private async examine(
+    part: Part,
+    [old, now]: Recorded,
+    differences: readonly Difference[],
+    decided: readonly Decided[],
+  ): Promise<readonly Decided[]> {
+    const { options } = this;
+    const confirmed = decided.filter(({ compared }) => compared?.outcome === 'only');
+    const topics = new Set(
+      confirmed.flatMap((one) => [topicOf(one), topicOf({ ...one, direction: 'neutral' })]),
+    );
+    const calls = confirmed.map(({ fact }) => fact.subject);
+    const isListed = (one: Difference): boolean => topics.has(topicOf(one));
+    const isReportedElsewhere = ({ fact, field, direction }: Difference): boolean => {
+      if (fact.kind === 'row' && calls.includes(field)) return true;
+      const isFailure = direction === 'worse' && field !== 'how' && failsTable(fact, now);
+      return options.checksTable === true && (direction === 'old' || isFailure);
+    };
+    const found = untilDivergence(differences, isListed).filter((one) => !isReportedElsewhere(one));
+    const tried = await this.confirm(
+      part,
+      old,
+      found.filter((one) => !isListed(one)),
+    );
+    const real = [...untilDivergence(tried, () => true), ...found.filter(isListed)];
+    this.count(
+      part,
+      [old, now],
+      real.some(({ direction }) => direction === 'worse'),
+    );
+    return real;
+  }
+
+  private count(part: Part, [old, now]: Recorded, isWorse: boolean): void {
+    const shared = [...old.facts].filter(([key]) => now.facts.has(key));
+    for (const [key, { seen }] of shared)
+      if (Object.values(seen).includes(VARIES)) this.varying.add(key);
+    this.factCount += shared.length;
+    this.skipped.push(...now.skipped);
+    const failure = now.failure ?? old.failure;
+    if (failure === undefined) return;
+    // A part that the baseline cannot finish either shows a limit of the store.
+    const isExplained = old.failure !== undefined || isWorse;
+    const isInconclusive = now.isInconclusive || (old instanceof Recording && old.isInconclusive);
+    if (isExplained && !isInconclusive) this.skipped.push(`${part.name}: ${failure}`);
+    else this.doubt ??= `"${part.name}" was not recorded: ${failure}`;
+  }
+
+  /** Returns the differences that recur, or that may be regressions. They share their reruns. */
+  private async confirm(
+    part: Part,
+    old: StoredPart,
+    suspects: readonly Difference[],
+  ): Promise<readonly Decided[]> {
+    const { target, baseline, onProgress } = this.options;
+    const open = new Set(suspects);
+    const reruns: Record<Role, Promise<StoredPart>[]> = { own: [], other: [] };
+    const rerun = (role: Role, number: number): Promise<StoredPart> => {
+      const recorder = role === 'own' ? target : baseline;
+      if (!(recorder instanceof Recorder)) return Promise.resolve(old);
+      return (reruns[role][number] ??= this.turns.take(() => {
+        onProgress(`run ${number + 2} of "${part.name}", to see whether a difference recurs`);
+        const facts = [...open].map(({ fact }) => fact);
+        return recorder.record(part, facts.every(({ subject }) => subject) ? facts : undefined);
+      }));
+    };
+    const decide = async (one: Difference): Promise<readonly Decided[]> => {
+      const isOld = one.direction === 'old';
+      const compared: Compared =
+        isOld && one.fact.kind === 'crash'
+          ? { outcome: 'both', own: noRuns, other: noRuns }
+          : await compareBuilds({
+              again: async (role, number) => one.isShownIn(await rerun(role, number)),
+              goesOn: (tallies) => this.goesOn(one, tallies),
+              precedent: () => (isOld ? 'shown' : undefined),
+            });
+      open.delete(one);
+      const { outcome, own, other } = compared;
+      const mayBeWorse = isOld || one.direction === 'worse';
+      const isUnrefuted = other.failures === 0 && own.failures === own.runs;
+      if (
+        outcome === 'only' ||
+        (mayBeWorse && (provesItself(one) || isUnrefuted || (isOld && outcome)))
+      )
+        return [{ ...one, compared }];
+      if (isUnrefuted && one.fact.step === undefined)
+        this.doubt ??= `a difference in "${part.name}" could not be tried again`;
+      this.varying.add(keyOf(one.fact));
+      return [];
+    };
+    return (await settleAll(suspects.map(decide))).flat();
+  }
+
+  private goesOn(one: Difference, tallies: Tallies): boolean {
+    const { own, other } = tallies;
+    if (other.failures === 0 && own.failures === own.runs) return true;
+    if (one.direction !== 'worse' && one.direction !== 'old') return false;
+    if (provesItself(one))
+      return own.runs < runLimits[hasRecurred(tallies) ? 'recurring' : 'proven'];
+    // A stored record cannot show how often its build would have failed too.
+    if (other.failures > 0 || !(this.options.baseline instanceof Recorder)) return false;
+    return own.runs < runLimits.unproven * (1 + own.failures);
+  }
+}
+
+/** Whether a row, or a crash during the rows, is a failure of the conformance table. */
+function failsTable({ kind, subject }: Difference['fact'], { validated }: Recording): boolean {
+  if (validated === undefined) return false;
+  const { findings, profile } = validated.table;
+  return (
+    kind === 'crash' || findings.some((row) => row.what === subject && isFailedRow(row, profile))
+  );
+}

@@ -1,0 +1,137 @@
+/**
+ * The record of a build: facts about its behaviour, which judge nothing.
+ *
+ * Invariant: the name of a part, and the subject, form and conditions of a fact, identify it in
+ * stored records. Whoever changes what a part does or observes must rename what that affects.
+ */
+import type { OpenedBuild } from '../../plans/search/openBuild';
+import { crashesIn, crashFinding, crashOf, crashSignature } from '../../stage/checks/crash';
+import type { Plan } from '../../plans/format/plan';
+import type { MakeCluster, ProvenFinding } from '../../stage';
+import { crashExcerpt } from '../../cluster/targets/logs/exitReason';
+import type { TargetChoice } from '../../cluster/targets/makeTarget';
+import type { RunningCluster } from '../../cluster/targets/target';
+import type { Validated } from '../table/validate';
+
+/** What was observed, by field. A field that is absent was not set. */
+export type Seen = Readonly<Record<string, string>>;
+
+/** The values of the field `outcome`. */
+export type CallOutcome =
+  | 'served'
+  | 'denied'
+  | 'rejected'
+  | 'unsupported'
+  | 'no response'
+  | 'crash';
+
+/** Stands in a stored record for a value that differed between two runs of the build. */
+export const VARIES = '(varies)';
+
+export interface StoredFact {
+  /** A call such as `Range`, a row, an activity or a listener. */
+  readonly subject: string;
+  /** How the request differs from the ordinary one. Default: it does not. */
+  readonly form?: string;
+  /** Who asked, by which way and in which state, unless that was the plainest. Default none. */
+  readonly conditions?: readonly string[];
+  readonly seen: Seen;
+}
+
+export interface Fact extends StoredFact {
+  readonly kind: 'call' | 'row' | 'metric' | 'flag' | 'files' | 'certificate' | 'upgrade' | 'crash';
+  /** For a row: its title, the wrong row that it builds on, and the errors that it got. */
+  readonly row?: {
+    readonly title: string;
+    readonly basis: string | undefined;
+    readonly errors: readonly string[];
+  };
+  /** For a step of a plan: the plan up to it, and whether later steps depend on its result. */
+  readonly step?: { readonly plan: Plan; readonly mayWrite: boolean };
+}
+
+export function keyOf({ subject, form = '', conditions = [] }: StoredFact): string {
+  return [subject, form, ...conditions].join('|');
+}
+
+/** A crash or a hang, with the subject that was being recorded, if that is known. */
+export interface Incident extends ProvenFinding {
+  readonly subject?: string | undefined;
+}
+
+/** Returns an incident's signature without its caller, which a patch may change for one crash. */
+export function siteOf({ finding: { crash, signature } }: Incident): string {
+  return crash?.caller ? crashSignature({ ...crash, caller: '' }, '') : signature;
+}
+
+/** What a stored record keeps of one part. */
+export interface StoredPart {
+  readonly facts: ReadonlyMap<string, StoredFact>;
+  /** The sites of the incidents. */
+  readonly signatures: readonly string[];
+  /** Why the part ended early, if it did. */
+  readonly failure?: string | undefined;
+}
+
+export type StoredRecord = ReadonlyMap<string, StoredPart>;
+
+/** The result of one run of a part. */
+export class Recording implements StoredPart {
+  readonly facts = new Map<string, Fact>();
+  readonly incidents: Incident[] = [];
+  /** The reason for each request or step that was left out. */
+  readonly skipped: string[] = [];
+  failure: string | undefined;
+  /** What was thrown, if anything was. */
+  error: Error | undefined;
+  /** Set if the failure says nothing about the store's behaviour, as on a busy machine. */
+  isInconclusive = false;
+  /** The table, if the part has made one. */
+  validated: Validated | undefined;
+
+  get signatures(): readonly string[] {
+    return this.incidents.map(siteOf);
+  }
+
+  add(fact: Fact): void {
+    this.facts.set(keyOf(fact), fact);
+  }
+
+  /** Adds the first crash of a cluster, and returns whether it has had one. */
+  addCrashOf(cluster: RunningCluster, action: string, subject?: string): boolean {
+    const [exit] = crashesIn(cluster);
+    if (exit === undefined) return false;
+    const lines = [action, `the log of ${exit.member}:`, ...crashExcerpt(exit.logTail)];
+    const finding = crashFinding(crashOf(exit), 'explore', subject ? { trigger: 'client' } : {});
+    this.incidents.push({ finding, lines, subject });
+    return true;
+  }
+}
+
+export interface PartContext {
+  readonly choice: TargetChoice;
+  readonly makeCluster: MakeCluster;
+  readonly open: () => Promise<OpenedBuild>;
+  /** Makes the conformance table, or the rows with these ids. */
+  readonly table: (only: readonly string[] | undefined) => Promise<Validated>;
+  readonly isKubernetes: boolean;
+  readonly directory: string;
+  readonly signal: AbortSignal;
+  /** The facts that a rerun needs; for a crash, all of its subject. Default: all. */
+  readonly only?: readonly Fact[] | undefined;
+  /** The recording of the part that this one comes `after`. */
+  readonly earlier?: Recording | undefined;
+}
+
+/** Facts that are recorded together. Each part has its own clusters, so it can run again alone. */
+export interface Part {
+  readonly name: string;
+  /** Whether a pass needs it even under a short deadline. Default false. */
+  readonly isEssential?: boolean;
+  /** Set for an essential part whose time limits the load of others would exceed. */
+  readonly isAlone?: true;
+  /** An essential part whose recording this one reads. */
+  readonly after?: Part;
+  /** @throws Unsupported if the target lacks what the whole part needs. */
+  record(recording: Recording, context: PartContext): Promise<void>;
+}

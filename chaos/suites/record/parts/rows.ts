@@ -1,0 +1,89 @@
+/** Records the result of each row of the conformance table, and the responses that it got. */
+import type { ApiResult } from '../../../../reports';
+import { groupBy } from '../../../../src/base/helpers/lists';
+import type { Outcome } from '../../table/validation';
+import type { Part, Seen } from '../facts';
+import { abridged, seenIn, SET, withoutNumbers, type Rewrite } from '../observe';
+import { rowsOf } from '../../table/rows';
+import { isDisturbed } from '../calls/admin';
+
+/** The results of a row, from the best to the worst. */
+export const ranks = { works: 0, differs: 1, unsupported: 2, wrong: 3, noResponse: 3 } as const;
+
+export function rankOf({ result }: Seen): number | undefined {
+  return (ranks as Partial<Record<ApiResult, number>>)[result as ApiResult];
+}
+
+/** Rows share their cluster, so only these calls respond with nothing but the row's own data. */
+export const OWN_DATA = /^(?:Range|Put|DeleteRange|Txn)/;
+
+/** Gives the distinct responses of each call, since a row may poll any number of times. */
+function responsesIn({ calls, prefix }: NonNullable<Outcome['wire']>): Seen {
+  // The count of an open range includes the keys of other rows.
+  const rewrite: Rewrite = (field, value) =>
+    /revision$|^(?:lease|count)$/i.test(field) ? SET : value.replaceAll(prefix, '');
+  const entries = [...groupBy(calls, ({ rpc }) => rpc)].map(([rpc, same]) => {
+    // A row repeats a call while the store is unavailable.
+    const texts = same
+      .filter((call) => !isDisturbed(call) || call === same.at(-1))
+      .map((call) =>
+        Object.entries(seenIn(call, rewrite))
+          .filter(
+            ([field, value]) =>
+              value !== SET && (OWN_DATA.test(rpc) || /^(?:outcome|error)/.test(field)),
+          )
+          .map((pair) => pair.join(': '))
+          .join('; '),
+      );
+    return [rpc, abridged([...new Set(texts)].sort().join(' | '))] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Returns the rows without which these would get another result or note; undefined for all. */
+function neededFor(ids: readonly string[], isKubernetes: boolean): readonly string[] | undefined {
+  const all = rowsOf(isKubernetes ? 'kubernetes' : 'etcd');
+  const rows = new Set(all.filter(({ what }) => ids.includes(what)));
+  for (const { basis } of rows) for (const one of all) if (one.title === basis) rows.add(one);
+  return [...rows].some(({ isSummary }) => isSummary)
+    ? undefined
+    : [...rows].map(({ what }) => what);
+}
+
+export const rowsPart: Part = {
+  // Older records have a part `rows`, in which the rows sent other requests.
+  name: 'table',
+  isEssential: true,
+  isAlone: true,
+  record: async (recording, { table, only, isKubernetes }) => {
+    const validated = (recording.validated = await table(
+      only &&
+        neededFor(
+          only.map(({ subject }) => subject),
+          isKubernetes,
+        ),
+    ));
+    recording.incidents.push(...validated.incidents);
+    recording.failure = validated.table.stopReason;
+    recording.isInconclusive = recording.failure !== undefined;
+    for (const [{ what: subject, title }, outcome] of validated.outcomes) {
+      const { incident, wrongRow, wire, ownHow: how = outcome.how ?? '' } = outcome;
+      // The table hides a row that builds on a wrong one, but a new defect must not hide there.
+      const failure = outcome.isLate ? 'noResponse' : 'wrong';
+      const result = wrongRow ? failure : outcome.result;
+      if (incident) recording.incidents.push({ ...incident, subject });
+      if (result === 'notTested') {
+        recording.skipped.push(how);
+        continue;
+      }
+      const note = how && { how: withoutNumbers(wire ? how.replaceAll(wire.prefix, '') : how) };
+      const seen = incident
+        ? { result, outcome: 'crash' }
+        : { result, ...note, ...(wire && responsesIn(wire)) };
+      const errors =
+        wire?.calls.flatMap(({ error }) => (error ? withoutNumbers(error.error) : [])) ?? [];
+      const basis = wrongRow?.what === subject ? undefined : wrongRow?.what;
+      recording.add({ kind: 'row', subject, seen, row: { title, basis, errors } });
+    }
+  },
+};

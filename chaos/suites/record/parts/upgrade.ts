@@ -1,0 +1,111 @@
+/**
+ * Rolls a cluster with keys, leases, users and former members from the baseline to a build, and
+ * back. The baseline records this part too, as a rolling restart, which is the control.
+ */
+import { isInternalError } from '../../../../src/base/helpers/internalError';
+import { crashOf } from '../../../stage/checks/crash';
+import { without } from '../../../plans/format/shapes';
+import { Unsupported } from '../../../stage';
+import { TemplateError } from '../../../cluster/targets/clusterFile/template';
+import {
+  numbersOf,
+  printsEtcdVersion,
+  versionOf,
+} from '../../../cluster/targets/processes/binaryVersions';
+import { findBinary } from '../../../cluster/targets/processes/etcdProcess';
+import {
+  makeTarget,
+  shortLog,
+  withoutUsers,
+  type TargetChoice,
+} from '../../../cluster/targets/makeTarget';
+import { unsupportedReason, type Cluster } from '../../../cluster/targets/target';
+import { MachineBusy } from '../../../time/clock';
+import { base64 } from '../calls/samples';
+import { quickCluster, Site } from '../calls/site';
+import type { Part, PartContext, Recording, Seen } from '../facts';
+import { withoutNumbers } from '../observe';
+
+export const UPGRADE = 'upgrade';
+const ROLLBACK = 'rollback';
+
+/** Returns how many minor versions one etcd is ahead of another; 0 for any other store. */
+function minorSteps(...choices: readonly [from: TargetChoice, to: TargetChoice]): number {
+  const [from, to] = choices.map((choice) => {
+    const binary = choice.kind === 'etcd' && findBinary(choice.binary || 'etcd');
+    return binary && printsEtcdVersion(binary) ? numbersOf(versionOf(binary))[1] : 0;
+  });
+  return to! - from!;
+}
+
+function clusterOf(choice: TargetChoice, { directory, signal }: PartContext): Promise<Cluster> {
+  // The coverage counters of a member cannot be read once it changes its binary.
+  const plain: TargetChoice = without(withoutUsers(choice), 'coverage');
+  return makeTarget(plain, directory, { ...quickCluster(3), ...shortLog }, signal);
+}
+
+/** Restarts one member after the other with a build, and compares the data of each. */
+async function roll(site: Site, build: Cluster): Promise<Seen> {
+  const { cluster, fixture, admin } = site;
+  const seen = { outcome: 'served' };
+  for (const name of site.names) {
+    cluster.useBuildOf!(name, build);
+    await site.restart([name], 'stop');
+    await site.findLeader();
+    Object.assign(seen, await fixture.lossesAt(site.clientOf(name)));
+    // The members that follow must get this write from a cluster of both builds.
+    await admin.send('Put', { key: base64(name) });
+    await fixture.remember();
+  }
+  return seen;
+}
+
+async function recordRolls(
+  baseline: TargetChoice,
+  recording: Recording,
+  context: PartContext,
+): Promise<void> {
+  const { choice, signal } = context;
+  const [older, newer] = [await clusterOf(baseline, context), await clusterOf(choice, context)];
+  const reason = unsupportedReason(['stop', 'files'], older);
+  if (reason !== undefined) throw new Unsupported(reason);
+  const [from, to] = [older, newer].map(({ description }) =>
+    [description.target, description.memberCount].join(),
+  );
+  if (choice.kind !== baseline.kind || from !== to)
+    throw new Unsupported('an upgrade needs two targets of the same kind, name and size');
+  const steps = minorSteps(baseline, choice);
+  if (steps < 0 || steps > 1) throw new Unsupported('etcd upgrades only to the next minor version');
+  await using site = new Site(await older.start(signal), signal);
+  const [follower] = await site.findLeader();
+  if (follower !== undefined && older.capabilities.has('rejoin'))
+    await site.admin.insist('MemberPromote', { ID: String(await site.rejoinAsLearner(follower)) });
+  await site.fixture.create();
+  await site.fixture.setAuth(true);
+  await site.fixture.remember();
+  if (steps > 0)
+    recording.skipped.push('etcd returns to an older minor version only by a downgrade');
+  for (const subject of steps > 0 ? [UPGRADE] : [UPGRADE, ROLLBACK]) {
+    const seen = await roll(site, subject === UPGRADE ? newer : older).catch(
+      (error: Error): Seen => {
+        if (signal.aborted || isInternalError(error) || error instanceof MachineBusy) throw error;
+        if (error instanceof TemplateError)
+          throw new Unsupported('the cluster files differ in their layout');
+        const [exit] = site.cluster.unexpectedExits();
+        return {
+          outcome: 'rejected',
+          error: withoutNumbers((exit && crashOf(exit).reason) ?? error.message),
+        };
+      },
+    );
+    recording.add({ kind: 'upgrade', subject, seen });
+    if (seen['outcome'] !== 'served') return;
+  }
+}
+
+export function upgradePart(baseline: TargetChoice): Part {
+  return {
+    name: UPGRADE,
+    record: (recording, context) => recordRolls(baseline, recording, context),
+  };
+}

@@ -1,0 +1,106 @@
+/** Compares the etcd on PATH with copies that a script has changed. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { buildOf } from '../../run/build';
+import { fileGateSkipReason } from '../../cluster/targets/fileCalls/fileGate';
+import { describeWithEtcd } from '../../testing';
+import { thisMachine } from '../../time/machine';
+import { compareRecords } from './compareRecords';
+import { partsOf } from './parts';
+import { Recorder } from './recorder';
+
+const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-record-'));
+afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));
+const { signal } = new AbortController();
+
+function etcdWith(flags: string, atStart = ':') {
+  const directory = mkdtempSync(join(DIRECTORY, 'build-'));
+  const choice = { kind: 'etcd', runtime: 'process', binary: join(directory, 'etcd') } as const;
+  const script =
+    `#!/bin/sh\n[ "$1" = --name ] || exec etcd "$@"\n` + `${atStart}\nexec etcd "$@" ${flags}\n`;
+  writeFileSync(choice.binary, script, { mode: 0o755 });
+  return {
+    choice,
+    recorder: new Recorder(buildOf(choice, signal), { profile: 'etcd', directory, signal }),
+  };
+}
+
+describeWithEtcd('the record of etcd', () => {
+  const baseline = etcdWith('');
+  const parts = partsOf(baseline.choice, 'etcd', baseline.choice);
+  const named = (name: string) => parts.find((part) => part.name === name)!;
+
+  async function changesOf({ recorder: target }: typeof baseline, name: string) {
+    const options = { machine: thisMachine(), onProgress: () => undefined };
+    const { changes, doubt } = await compareRecords({
+      ...options,
+      parts: [named(name)],
+      target,
+      baseline: baseline.recorder,
+    });
+    expect(doubt).toBeUndefined();
+    return changes
+      .filter(({ trial }) => trial?.outcome !== 'both')
+      .map(({ title, trial }) => `${trial?.outcome ?? 'changed'}: ${title}`);
+  }
+
+  it('has one line for a limit that rejects many requests, beside old crashes', async () => {
+    expect(await changesOf(etcdWith('--max-txn-ops=1'), 'calls')).toEqual([
+      expect.stringMatching(
+        /^regression: Lock is now rejected .*too many operations.*also shows in Txn$/,
+      ),
+    ]);
+  }, 900_000);
+
+  it('reaches each way into a cluster, as each caller', async () => {
+    const { facts, failure } = await baseline.recorder.first(
+      named('calls after a restart, by caller'),
+    );
+    const puts = [...facts.values()].filter(({ subject }) => subject === 'Put');
+    expect(failure).toBeUndefined();
+    expect(
+      puts.map(
+        ({ conditions, seen }) => `${conditions!.slice(0, -1).join(' ')}: ${seen['outcome']}`,
+      ),
+    ).toEqual([
+      'without a login at a learner: unsupported',
+      'with a forged token through the JSON gateway: denied',
+      'for a user without roles through the gRPC proxy: denied',
+      'for a user who may only read: denied',
+      'for a user who may only write at a follower: served',
+      'for a user who may use all keys at a learner: unsupported',
+      'for root through the JSON gateway: served',
+    ]);
+  }, 900_000);
+
+  it('shows a listener that ignores its revocation list', async () => {
+    expect(
+      await changesOf(etcdWith('--peer-crl-file='), 'certificates with client authentication'),
+    ).toEqual([
+      expect.stringMatching(
+        /^regression: .*a revoked certificate is now accepted by the peer listener$/,
+      ),
+    ]);
+  }, 900_000);
+
+  it('shows a build that cannot open the data of the baseline', async () => {
+    const picky = etcdWith('', '[ ! -d "$4/member" ] || { echo unknown format; exit 1; }');
+    expect(await changesOf(picky, 'upgrade')).toEqual([
+      'regression: A rolling upgrade from the baseline fails: unknown format',
+    ]);
+    const { facts } = await baseline.recorder.first(named('upgrade'));
+    expect([...facts.values()].map(({ seen }) => seen)).toEqual([
+      { outcome: 'served' },
+      { outcome: 'served' },
+    ]);
+  }, 900_000);
+
+  if (fileGateSkipReason()) it.todo(`skipped: ${fileGateSkipReason()}`);
+  else
+    it('shows a sync that is gone', async () => {
+      expect(await changesOf(etcdWith('--unsafe-no-fsync'), 'file calls: writes')).toContain(
+        'changed: During writes, a member no longer syncs member/wal/N-N.wal',
+      );
+    }, 900_000);
+});

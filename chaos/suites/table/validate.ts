@@ -1,0 +1,142 @@
+/** Builds the conformance table of a store: one row for each documented behaviour of its API. */
+import { join } from 'node:path';
+
+import { answers, withSteps, type ApiTable, type ApiTableRow } from '../../../reports';
+import { KUBERNETES_VERSIONS } from '../../../src/etcd/kubernetes';
+import type { ProfileName } from '../../stage/workloads/profile';
+import { runTest, type ClusterTest, type MakeCluster, type RunTestOptions } from '../../stage';
+import type { Incident } from '../../stage/supervisor';
+import { TargetError, type Cluster } from '../../cluster/targets/target';
+import { unexplainedSetUp, withBlame } from './blame';
+import { TIMEOUT_MS } from './probeContext';
+import { rowsOf, type Row } from './rows';
+import { sourceOf } from './sources';
+import { TableRun } from './tableRun';
+import type { Outcome } from './validation';
+
+export interface ValidateOptions extends Pick<RunTestOptions, 'signal' | 'directory' | 'onTarget'> {
+  readonly cluster: Cluster;
+  /** The same store with one member. If that works, it gets all rows but those of followers. */
+  readonly alone?: Cluster;
+  /** Default `etcd`. */
+  readonly profile?: ProfileName;
+  /** The ids of the rows to test. Default: all. */
+  readonly only?: readonly string[] | undefined;
+  /** Whether each row lists its requests and responses. Default false. */
+  readonly isTraced?: boolean;
+  readonly onProgress?: (done: number, total: number, what: string) => void;
+}
+
+/** The folder of the cluster with one member. */
+const ALONE = 'alone';
+
+export type Outcomes = ReadonlyMap<Row, Outcome>;
+
+export interface Validated {
+  readonly table: ApiTable;
+  readonly outcomes: Outcomes;
+  /** The hangs and crashes that no single row causes. */
+  readonly incidents: readonly Incident[];
+}
+
+/** Returns the table of a cluster. @throws TargetError when the store cannot be reached. */
+export async function validate(options: ValidateOptions): Promise<ApiTable> {
+  return (await validateFully(options)).table;
+}
+
+/** Describes the clusters for the table of a store. */
+export async function clustersOf(
+  makeCluster: MakeCluster,
+  directory: string,
+): Promise<Pick<ValidateOptions, 'cluster' | 'alone'>> {
+  const cluster = await makeCluster(directory, {});
+  const { memberCount, target } = cluster.description;
+  if (memberCount === 1 || target === 'endpoints') return { cluster };
+  const alone = await makeCluster(join(directory, ALONE), { memberCount: 1, triesAlone: true });
+  return alone.description.memberCount === 1 ? { cluster, alone } : { cluster };
+}
+
+export async function validateFully(options: ValidateOptions): Promise<Validated> {
+  const { cluster, alone, profile = 'etcd', only, directory, signal } = options;
+  const { memberCount, target } = cluster.description;
+  const all = rowsOf(profile).filter(({ needsFollowers }) => !needsFollowers || memberCount > 1);
+  const rows = all.filter(({ what }) => only?.includes(what) ?? true);
+  const run = new TableRun({ ...options, profile, all, rows });
+  if (alone !== undefined && rows.some(({ needsFollowers }) => !needsFollowers)) {
+    const place = { ...options, directory: directory && join(directory, ALONE) };
+    await onCluster(alone, place, (stage) => run.testAlone(stage)).catch((error: Error) => {
+      if (!(error instanceof TargetError) || signal?.aborted) throw error;
+    });
+  }
+  if (run.hasRowsLeft)
+    await onCluster(cluster, options, (stage) => run.testRest(stage)).catch((error: Error) => {
+      if (run.entries.length === 0 || !(error instanceof TargetError || signal?.aborted))
+        throw error;
+      run.stopReason = error.message.split('\n', 1)[0];
+    });
+
+  const entries = withBlame(run.entries);
+  const outcomes = new Map(entries.filter(([row]) => rows.includes(row)));
+  const { incidents, version } = run;
+  const stopReason =
+    outcomes.size < rows.length
+      ? (run.stopReason ?? run.busyReason ?? '')
+      : unexplainedSetUp([...outcomes]);
+  const table = {
+    target,
+    version,
+    profile,
+    ...(profile === 'kubernetes' && { kubernetesVersions: KUBERNETES_VERSIONS }),
+    findings: rows.map((row) =>
+      tableRowOf(row, outcomes.get(row) ?? { result: 'notTested', how: stopReason! }),
+    ),
+    incidents: incidents.map(({ finding: { kind, observed }, lines }) => ({
+      kind,
+      observed,
+      lines: withSteps(lines).lines,
+    })),
+    ...(stopReason !== undefined && { stopReason }),
+  };
+  return { table, outcomes, incidents };
+}
+
+async function onCluster(
+  cluster: Cluster,
+  options: ValidateOptions,
+  run: ClusterTest<void>['run'],
+): Promise<void> {
+  const test: ClusterTest<void> = {
+    name: 'validate',
+    promise: 'Every documented behaviour of the API works as in etcd',
+    needs: [],
+    seconds: 20,
+    tags: ['kubernetes'],
+    run,
+  };
+  const { signal, directory, onTarget } = options;
+  const { stop } = await runTest(test, {
+    makeCluster: () => Promise.resolve(cluster),
+    seed: '',
+    signal,
+    directory,
+    onTarget,
+    timeoutMs: TIMEOUT_MS,
+  });
+  if (stop !== undefined) throw stop.error;
+}
+
+function tableRowOf(row: Row, { result, how, dependents, trace }: Outcome): ApiTableRow {
+  const { area, what, title, isOptional, source } = row;
+  return {
+    area,
+    what,
+    title,
+    result,
+    answer: answers[result],
+    ...(how !== undefined && { how }),
+    ...(dependents && { dependents }),
+    ...(isOptional && { isOptional }),
+    ...(trace && { trace }),
+    source: sourceOf(source),
+  };
+}
