@@ -7,7 +7,7 @@ import { checkIdOf } from '../../reports/result/checkNames';
 import { listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
 import { today } from '../../reports/verdict/known/knownLines';
 import { hasVerdict } from '../../reports/result/runReport';
-import { openComparison, type Accept, type Baseline } from '../baseline/comparison';
+import { openComparison, type Accept, type Baseline } from './baseline/comparison';
 import { announcer } from '../time/schedule/announcer';
 import { startClock } from '../time/budget';
 import { collect } from './collect';

@@ -6,7 +6,7 @@ import {
   validateWithBaseline,
   validateWithRecord,
   type Validation,
-} from '../../../chaos/baseline/validation';
+} from '../../../chaos/run/baseline/validation';
 import { failureOfRow, resultsOfTable } from '../../../chaos/suites/table/results';
 import { rowsNamed } from '../../../chaos/suites/table/rows';
 import { clustersOf, validateFully } from '../../../chaos/suites/table/validate';

@@ -1,27 +1,27 @@
 /** The first stage of `verify`, `chaos` and `replay` with a baseline: it compares the records. */
 import { join } from 'node:path';
 
-import { defineCheck } from '../../models';
-import { passed, skipped, type CheckResult } from '../../reports';
-import { describeRecord } from '../../reports/result/changeText';
-import { counted } from '../../src/base/helpers/words';
-import type { ActivityName } from '../plans/format/ledgerSteps';
-import { readPlan } from '../plans/format/planFile';
-import { compareRecords } from '../suites/record/compareRecords';
-import type { Part, Recording } from '../suites/record/facts';
-import { partsOf } from '../suites/record/parts';
-import { planPart } from '../suites/record/parts/plans';
-import { rowsPart } from '../suites/record/parts/rows';
-import { UPGRADE } from '../suites/record/parts/upgrade';
-import { Recorder } from '../suites/record/recorder';
-import { resultsOfRecords, type RecordResults } from '../suites/record/results';
-import type { Build } from '../run/build';
-import type { Suite } from '../run/select';
-import type { Side, Pair } from '../plans/triage/sides';
-import type { SessionOptions } from '../run/test';
-import { API } from '../suites/table/results';
-import type { Validated } from '../suites/table/validate';
-import type { OpenedBuild } from '../plans/search/openBuild';
+import { defineCheck } from '../../../models';
+import { passed, skipped, type CheckResult } from '../../../reports';
+import { describeRecord } from '../../../reports/result/changeText';
+import { counted } from '../../../src/base/helpers/words';
+import type { ActivityName } from '../../plans/format/ledgerSteps';
+import { readPlan } from '../../plans/format/planFile';
+import { compareRecords } from '../../suites/record/compareRecords';
+import type { Part, Recording } from '../../suites/record/facts';
+import { partsOf } from '../../suites/record/parts';
+import { planPart } from '../../suites/record/parts/plans';
+import { rowsPart } from '../../suites/record/parts/rows';
+import { UPGRADE } from '../../suites/record/parts/upgrade';
+import { Recorder } from '../../suites/record/recorder';
+import { resultsOfRecords, type RecordResults } from '../../suites/record/results';
+import type { Build } from '../build';
+import type { Suite } from '../select';
+import type { Side, Pair } from '../../plans/triage/sides';
+import type { SessionOptions } from '../test';
+import { API } from '../../suites/table/results';
+import type { Validated } from '../../suites/table/validate';
+import type { OpenedBuild } from '../../plans/search/openBuild';
 
 const upgradeCheck = defineCheck({
   id: 'baseline/upgrade',

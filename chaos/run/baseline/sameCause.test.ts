@@ -1,9 +1,9 @@
 /** The regressions that different tests have found are joined only by experiment. */
-import { findingOf } from '../../models';
-import { regressionCount } from '../../reports/result/changeText';
-import { legacyFailure, reportWith } from '../../reports/verdict/testing';
-import type { Step } from '../plans/format/plan';
-import { planText } from '../plans/format/planFile';
+import { findingOf } from '../../../models';
+import { regressionCount } from '../../../reports/result/changeText';
+import { legacyFailure, reportWith } from '../../../reports/verdict/testing';
+import type { Step } from '../../plans/format/plan';
+import { planText } from '../../plans/format/planFile';
 import {
   afterCompaction,
   compact,
@@ -14,12 +14,12 @@ import {
   storeWith,
   wrong,
   type Planted,
-} from '../plans/triage/testing';
-import type { OpenedBuild } from '../plans/search/openBuild';
+} from '../../plans/triage/testing';
+import type { OpenedBuild } from '../../plans/search/openBuild';
 import { withComparison } from './results';
 import { withSameCauses } from './sameCause';
-import type { RunReport } from '../../reports';
-import type { Failure } from '../plans/execute/failure';
+import type { RunReport } from '../../../reports';
+import type { Failure } from '../../plans/execute/failure';
 
 const target = { runs: 5, failures: 5 };
 

@@ -2,18 +2,18 @@
  * Finds the step of a plan that first leaves the state wrong, and what that damage needs. The
  * trigger of a finding also has what its symptom needs, so one bug can have several triggers.
  */
-import type { Plan } from '../plans/format/plan';
-import { isSelfExplaining } from '../plans/format/symptoms';
-import type { ShrinkLimits } from '../plans/shrink/shrinkPlan';
+import type { Plan } from '../../plans/format/plan';
+import { isSelfExplaining } from '../../plans/format/symptoms';
+import type { ShrinkLimits } from '../../plans/shrink/shrinkPlan';
 import {
   conditionsByStep,
   conditionsOf,
   isCommonplace,
   withoutCondition,
-} from '../plans/triage/conditions';
-import type { Counterexample } from '../plans/triage/defects';
-import { observe, type Runner } from '../plans/triage/replay';
-import type { Pair } from '../plans/triage/sides';
+} from '../../plans/triage/conditions';
+import type { Counterexample } from '../../plans/triage/defects';
+import { observe, type Runner } from '../../plans/triage/replay';
+import type { Pair } from '../../plans/triage/sides';
 
 /** Returns the first failure of a plan that leaves the state wrong, or else its last one. */
 async function failureOn(runner: Runner, plan: Plan): Promise<Counterexample | undefined> {

@@ -4,28 +4,28 @@
  *
  * Invariant: this changes only how a report reads. Every regression still fails the run.
  */
-import type { Finding } from '../../models';
-import { bySeverity } from '../../models/findingKinds';
-import { diagnose, type RunReport } from '../../reports';
-import { CHANGED, type Trial } from '../../reports/result/changes';
-import type { Plan } from '../plans/format/plan';
-import { parsePlan, readPlan, type Shown } from '../plans/format/planFile';
-import type { ShrinkLimits } from '../plans/shrink/shrinkPlan';
-import { meetsAll } from '../plans/triage/conditions';
-import { mayFollowFrom } from '../plans/triage/consequences';
-import type { Counterexample } from '../plans/triage/defects';
-import { alwaysFails, passesNeeded } from '../plans/triage/rates';
-import { replayOnce, type Runner } from '../plans/triage/replay';
-import { isAlike, runWithout } from '../plans/triage/sameness';
-import type { Pair } from '../plans/triage/sides';
-import { Turns, allSettled } from '../time/schedule/limiter';
-import type { Outcomes } from '../suites/table/validate';
-import type { Machine } from '../time/machine';
+import type { Finding } from '../../../models';
+import { bySeverity } from '../../../models/findingKinds';
+import { diagnose, type RunReport } from '../../../reports';
+import { CHANGED, type Trial } from '../../../reports/result/changes';
+import type { Plan } from '../../plans/format/plan';
+import { parsePlan, readPlan, type Shown } from '../../plans/format/planFile';
+import type { ShrinkLimits } from '../../plans/shrink/shrinkPlan';
+import { meetsAll } from '../../plans/triage/conditions';
+import { mayFollowFrom } from '../../plans/triage/consequences';
+import type { Counterexample } from '../../plans/triage/defects';
+import { alwaysFails, passesNeeded } from '../../plans/triage/rates';
+import { replayOnce, type Runner } from '../../plans/triage/replay';
+import { isAlike, runWithout } from '../../plans/triage/sameness';
+import type { Pair } from '../../plans/triage/sides';
+import { Turns, allSettled } from '../../time/schedule/limiter';
+import type { Outcomes } from '../../suites/table/validate';
+import type { Machine } from '../../time/machine';
 import { culpritOf, damageOf, firstDamage, needsOf } from './firstDamage';
-import type { OpenedBuild } from '../plans/search/openBuild';
-import { groupBy } from '../../src/base/helpers/lists';
-import { cached } from '../../src/base/helpers/cached';
-import { signatureOfRow } from '../suites/table/results';
+import type { OpenedBuild } from '../../plans/search/openBuild';
+import { groupBy } from '../../../src/base/helpers/lists';
+import { cached } from '../../../src/base/helpers/cached';
+import { signatureOfRow } from '../../suites/table/results';
 
 interface Regression {
   readonly finding: Finding;

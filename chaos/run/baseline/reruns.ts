@@ -2,12 +2,12 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
-import type { PropertyResult } from '../../reports';
-import type { Side, Pair } from '../plans/triage/sides';
-import { Turns } from '../time/schedule/limiter';
-import type { Machine } from '../time/machine';
-import type { Build } from '../run/build';
-import { runTests, silence, type Settings, type Test } from '../run/test';
+import type { PropertyResult } from '../../../reports';
+import type { Side, Pair } from '../../plans/triage/sides';
+import { Turns } from '../../time/schedule/limiter';
+import type { Machine } from '../../time/machine';
+import type { Build } from '../build';
+import { runTests, silence, type Settings, type Test } from '../test';
 
 /** Returns the results of the rerun with this number. All failures of a test share its reruns. */
 export type Rerun = (side: Side, test: Test, number: number) => Promise<readonly PropertyResult[]>;

@@ -1,21 +1,21 @@
 /** Compares the builds on each failure that no search has decided: by its plan, or by its test. */
 import { once } from 'node:events';
 
-import type { Finding } from '../../models';
-import { bySeverity } from '../../models/findingKinds';
-import { failed, type PropertyResult } from '../../reports';
-import type { Trial } from '../../reports/result/changes';
-import { checkIdOf, placeOf } from '../../reports/result/checkNames';
-import { isRefuted, listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
-import { type Side, type Pair, otherSide, trialOf } from '../plans/triage/sides';
-import { Turns, allSettled } from '../time/schedule/limiter';
-import type { Machine } from '../time/machine';
-import { fittedOrReason, withRejectedFeatures } from '../plans/format/fit';
-import { parsePlan } from '../plans/format/planFile';
-import type { Recurrence } from '../plans/triage/confirmation';
-import { noRuns } from '../plans/triage/rates';
-import { hasFailed, replayOnce, type Replayed, type Runner } from '../plans/triage/replay';
-import { canProveFix, type TimeLeft } from '../time/budget';
+import type { Finding } from '../../../models';
+import { bySeverity } from '../../../models/findingKinds';
+import { failed, type PropertyResult } from '../../../reports';
+import type { Trial } from '../../../reports/result/changes';
+import { checkIdOf, placeOf } from '../../../reports/result/checkNames';
+import { isRefuted, listedDefectOf, savedPlansOf } from '../../../reports/defects/listedDefects';
+import { type Side, type Pair, otherSide, trialOf } from '../../plans/triage/sides';
+import { Turns, allSettled } from '../../time/schedule/limiter';
+import type { Machine } from '../../time/machine';
+import { fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
+import { parsePlan } from '../../plans/format/planFile';
+import type { Recurrence } from '../../plans/triage/confirmation';
+import { noRuns } from '../../plans/triage/rates';
+import { hasFailed, replayOnce, type Replayed, type Runner } from '../../plans/triage/replay';
+import { canProveFix, type TimeLeft } from '../../time/budget';
 import {
   compareBuilds,
   hasRecurred,
@@ -26,10 +26,10 @@ import {
   type Question,
   type Role,
   type Tallies,
-} from '../plans/triage/compareBuilds';
-import { situationsTest } from '../run/kinds/situations';
-import type { Repeatable } from '../run/test';
-import type { OpenedBuild } from '../plans/search/openBuild';
+} from '../../plans/triage/compareBuilds';
+import { situationsTest } from '../kinds/situations';
+import type { Repeatable } from '../test';
+import type { OpenedBuild } from '../../plans/search/openBuild';
 import type { Rerun } from './reruns';
 
 export interface TrialOptions {

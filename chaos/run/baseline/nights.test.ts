@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { findingKinds, findingOf, type Finding } from '../../models';
-import { failed, writeNights } from '../../reports';
-import type { Trial } from '../../reports/result/changes';
-import { writeJson } from '../../reports/write/json';
-import { crashFinding } from '../stage/checks/crash';
-import { noRuns } from '../plans/triage/rates';
-import { emptyReport } from '../run/report';
+import { findingKinds, findingOf, type Finding } from '../../../models';
+import { failed, writeNights } from '../../../reports';
+import type { Trial } from '../../../reports/result/changes';
+import { writeJson } from '../../../reports/write/json';
+import { crashFinding } from '../../stage/checks/crash';
+import { noRuns } from '../../plans/triage/rates';
+import { emptyReport } from '../report';
 import { withComparison } from './results';
 
 const lost = findingOf(findingKinds.lost, { observed: 'gone' });

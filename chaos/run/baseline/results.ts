@@ -1,5 +1,5 @@
 /** Turns a comparison with a baseline into the checks that decide the exit code. */
-import { defineCheck, type Finding } from '../../models';
+import { defineCheck, type Finding } from '../../../models';
 import {
   inconclusive,
   needing,
@@ -7,13 +7,13 @@ import {
   type CheckResult,
   type PropertyResult,
   type RunReport,
-} from '../../reports';
-import type { Trial } from '../../reports/result/changes';
-import { describeTrial } from '../../reports/result/changeText';
-import type { BaselineComparison } from '../../reports/result/runReport';
-import { groupBy } from '../../src/base/helpers/lists';
-import { counted } from '../../src/base/helpers/words';
-import type { RecordResults } from '../suites/record/results';
+} from '../../../reports';
+import type { Trial } from '../../../reports/result/changes';
+import { describeTrial } from '../../../reports/result/changeText';
+import type { BaselineComparison } from '../../../reports/result/runReport';
+import { groupBy } from '../../../src/base/helpers/lists';
+import { counted } from '../../../src/base/helpers/words';
+import type { RecordResults } from '../../suites/record/results';
 import { needsTrial } from './trials';
 
 const comparedCheck = defineCheck({

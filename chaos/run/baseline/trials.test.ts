@@ -1,12 +1,12 @@
 /** Tests the trials on stubs of two builds, whose runs fail in a given pattern. */
-import { findingKinds, findingOf, type Finding } from '../../models';
-import { failed, overallVerdict, passed, type PropertyResult } from '../../reports';
-import { op } from '../../src/history';
-import { crashFinding } from '../stage/checks/crash';
-import { planText } from '../plans/format/planFile';
-import type { Side } from '../plans/triage/sides';
-import { skippedTest } from '../run/test';
-import type { OpenedBuild } from '../plans/search/openBuild';
+import { findingKinds, findingOf, type Finding } from '../../../models';
+import { failed, overallVerdict, passed, type PropertyResult } from '../../../reports';
+import { op } from '../../../src/history';
+import { crashFinding } from '../../stage/checks/crash';
+import { planText } from '../../plans/format/planFile';
+import type { Side } from '../../plans/triage/sides';
+import { skippedTest } from '../test';
+import type { OpenedBuild } from '../../plans/search/openBuild';
 import { withComparison } from './results';
 import { Trials } from './trials';
 

@@ -1,20 +1,20 @@
 /** The work of `validate` beyond one table: it makes a record to store, or compares two. */
 import { join } from 'node:path';
 
-import type { ApiTable, TargetReport } from '../../reports';
-import { compareRecords } from '../suites/record/compareRecords';
-import type { Part, Recording, StoredPart, StoredRecord } from '../suites/record/facts';
-import { partsOf } from '../suites/record/parts';
-import { rowsPart } from '../suites/record/parts/rows';
-import { forEachPart, Recorder } from '../suites/record/recorder';
-import { mergedRuns } from '../suites/record/recordFile';
-import { resultsOfRecords, type RecordResults } from '../suites/record/results';
-import { buildOf, type Build } from '../run/build';
-import { makeTarget, type TargetChoice } from '../cluster/targets/makeTarget';
-import { clustersOf, validateFully, type Validated } from '../suites/table/validate';
-import { thisMachine } from '../time/machine';
-import { blameBaseline, type BuildOptions } from '../plans/search/openBuild';
-import { settleAll } from '../time/wait';
+import type { ApiTable, TargetReport } from '../../../reports';
+import { compareRecords } from '../../suites/record/compareRecords';
+import type { Part, Recording, StoredPart, StoredRecord } from '../../suites/record/facts';
+import { partsOf } from '../../suites/record/parts';
+import { rowsPart } from '../../suites/record/parts/rows';
+import { forEachPart, Recorder } from '../../suites/record/recorder';
+import { mergedRuns } from '../../suites/record/recordFile';
+import { resultsOfRecords, type RecordResults } from '../../suites/record/results';
+import { buildOf, type Build } from '../build';
+import { makeTarget, type TargetChoice } from '../../cluster/targets/makeTarget';
+import { clustersOf, validateFully, type Validated } from '../../suites/table/validate';
+import { thisMachine } from '../../time/machine';
+import { blameBaseline, type BuildOptions } from '../../plans/search/openBuild';
+import { settleAll } from '../../time/wait';
 
 export interface ValidationOptions extends BuildOptions {
   readonly target: TargetChoice;
