@@ -7,7 +7,7 @@
  */
 import { randomBytes } from 'node:crypto';
 
-import { saveSnapshot } from '../chaos/rehearsal/rehearse';
+import { saveSnapshot } from '../chaos/operate/rehearsal/rehearse';
 import { inParallel } from '../chaos/stage/writer';
 import { etcdProcess } from '../chaos/cluster/targets/processes/etcdProcess';
 import { clientOf } from '../chaos/cluster/targets/storeClient';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { restoreToolFor } from './restore';
-import { writeFakeBinary } from '../rehearsal/testing/snapshots';
+import { writeFakeBinary } from '../operate/rehearsal/testing/snapshots';
 
 const { PATH } = process.env;
 let directory: string;

@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { clientOf } from '../../../chaos';
-import { unshareCommand } from '../../../chaos/rehearsal/sealedNetwork';
+import { unshareCommand } from '../../../chaos/operate/rehearsal/sealedNetwork';
 import { etcdProcess, findOnPath } from '../../../chaos/cluster/targets/processes/etcdProcess';
 import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';

@@ -17,8 +17,8 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 import { clientOf } from '../../../chaos';
-import { drill } from '../../../chaos/rehearsal/drill/drill';
-import { saveSnapshot } from '../../../chaos/rehearsal/rehearse';
+import { drill } from '../../../chaos/operate/rehearsal/drill/drill';
+import { saveSnapshot } from '../../../chaos/operate/rehearsal/rehearse';
 import { restoreToolFor } from '../../../chaos/cluster/restore';
 import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
 import { etcdProcess, findBinary } from '../../../chaos/cluster/targets/processes/etcdProcess';

@@ -3,7 +3,7 @@ import { accessSync, constants, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 
-import { drill } from '../../../chaos/rehearsal/drill/drill';
+import { drill } from '../../../chaos/operate/rehearsal/drill/drill';
 import { restoreToolFor } from '../../../chaos/cluster/restore';
 import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
 import { findBinary } from '../../../chaos/cluster/targets/processes/etcdProcess';

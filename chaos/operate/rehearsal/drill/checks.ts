@@ -1,0 +1,111 @@
+/** The checks of a drill: one for each step, and those of its figures. */
+import { defineCheck, type Check } from '../../../../models';
+import type { Category } from '../../../../models/check';
+import { inconclusive, type CheckResult } from '../../../../reports';
+import { timedSteps, type DrillFigures, type TimedStep } from '../../../../reports/result/drills';
+import { formatSeconds } from '../../../../reports/result/runReport';
+import { bytesText } from '../../../../src/etcd/advice';
+import { decided } from '../../../suites/harness/scenario';
+
+export type StepName = TimedStep | 'data';
+
+export interface DrillLimits {
+  readonly timeLimit?: DrillFigures['seconds'] | undefined;
+  /** In bytes of anonymous memory. */
+  readonly memoryLimit?: number | undefined;
+}
+
+function drillCheck(name: string, category: Category, title: string, failureTitle: string): Check {
+  return defineCheck({ id: `drill-${name}`, category, title, failureTitle, evidence: {} });
+}
+
+export const stepChecks: Readonly<Record<StepName, Check>> = {
+  restore: drillCheck('restore', 'data', 'The backup restores', 'The backup does not restore'),
+  failover: drillCheck(
+    'failover',
+    'outage',
+    'The cluster recovers from the loss of its leader',
+    'The restored cluster did not recover from the loss of its leader',
+  ),
+  'catch-up': drillCheck(
+    'catch-up',
+    'outage',
+    'A follower that lags past the catch-up window recovers from a snapshot',
+    'A follower of the restored cluster did not catch up',
+  ),
+  replace: drillCheck(
+    'replace',
+    'outage',
+    'A member can be replaced by an empty one',
+    'A member of the restored cluster could not be replaced',
+  ),
+  defragment: drillCheck(
+    'defragment',
+    'outage',
+    'Every member can be defragmented',
+    'A member of the restored cluster could not be defragmented',
+  ),
+  restart: drillCheck(
+    'restart',
+    'outage',
+    'The cluster recovers after all members were killed',
+    'The restored cluster did not recover after all members were killed',
+  ),
+  data: drillCheck(
+    'data',
+    'data',
+    'Every member still has the keys and leases of the backup',
+    'The restored cluster lost or changed data of the backup',
+  ),
+};
+
+const quotaCheck = drillCheck(
+  'quota',
+  'outage',
+  'The database is below its quota',
+  'The database has reached its quota',
+);
+const memoryCheck = drillCheck(
+  'memory',
+  'resources',
+  'No member exceeds the memory limit',
+  'A member exceeded the memory limit',
+);
+
+export function checkQuota(
+  { databaseBytes, quotaBytes = Infinity }: DrillFigures,
+  hasAlarm: boolean,
+): CheckResult {
+  const remedy = 'compact and defragment, or raise --quota-backend-bytes';
+  const state = hasAlarm
+    ? 'the backup has a NOSPACE alarm, so a restored cluster rejects writes until it is disarmed'
+    : `the database has ${bytesText(databaseBytes)}, and the quota is ${bytesText(quotaBytes)}`;
+  const observed = `${state}: ${remedy}`;
+  return decided(quotaCheck, {}, (hasAlarm || databaseBytes >= quotaBytes) && { observed });
+}
+
+/** A step that did not finish has no time, and its own check says so. */
+export function checkLimits(
+  { seconds, memoryBytes }: DrillFigures,
+  { timeLimit = {}, memoryLimit }: DrillLimits,
+): readonly CheckResult[] {
+  const ofTimes = timedSteps.flatMap((step) => {
+    const [actual, limit] = [seconds[step], timeLimit[step]];
+    if (actual === undefined || limit === undefined) return [];
+    const subject = `The ${step} step`;
+    const check = drillCheck(
+      `${step}-time`,
+      'resources',
+      `${subject} meets its time limit`,
+      `${subject} exceeded its time limit`,
+    );
+    const observed = `it took ${formatSeconds(actual)} on this machine; the limit is ${limit} s`;
+    return decided(check, { seconds: actual }, actual > limit && { observed });
+  });
+  if (memoryLimit === undefined) return ofTimes;
+  if (memoryBytes === undefined)
+    return [...ofTimes, inconclusive(memoryCheck, {}, 'memory can be measured only on Linux')];
+  const observed =
+    `a member used ${bytesText(memoryBytes)}, ` + `and the limit is ${bytesText(memoryLimit)}`;
+  return [...ofTimes, decided(memoryCheck, {}, memoryBytes > memoryLimit && { observed })];
+}

@@ -1,0 +1,83 @@
+/** Each of the README's four core tests must fail on a store with the defect that it targets. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+
+import { hasProc } from '../../src/base/runtime/systemFiles';
+
+/** The time limit of `npm run test:chaos`, which a busy machine needs to write 384 MiB. */
+const TIMEOUT_MS = 600_000;
+jest.setTimeout(1.5 * TIMEOUT_MS);
+
+const ROOT = join(__dirname, '../..');
+const OUT_DIR = mkdtempSync(join(tmpdir(), 'crucible-core-'));
+afterAll(() => rmSync(OUT_DIR, { recursive: true, force: true }));
+
+async function runJest(argv: readonly string[], variables: Record<string, string>) {
+  const env = { ...process.env, CHAOS_TARGET: '', CRUCIBLE_OUT: OUT_DIR, FORCE_COLOR: '0' };
+  const flags = ['-i', `--testTimeout=${TIMEOUT_MS}`];
+  const child = spawn(process.execPath, [require.resolve('jest/bin/jest'), ...argv, ...flags], {
+    cwd: ROOT,
+    env: { ...env, ...variables },
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
+  const [output] = await Promise.all([text(child.stderr), once(child, 'close')]);
+  return { code: child.exitCode, output };
+}
+
+async function failureOn(DEFECT: string, ...argv: readonly string[]): Promise<string> {
+  const defectScript = join(__dirname, 'plantInMembers.cjs');
+  const NODE_OPTIONS = `${process.env['NODE_OPTIONS'] ?? ''} --require "${defectScript}"`;
+  const { code, output } = await runJest(argv, { CHAOS_RUNTIME: 'process', DEFECT, NODE_OPTIONS });
+  expect({ code, output }).toMatchObject({ code: 1 });
+  return output;
+}
+
+test('linearizability.property.ts detects stale reads and shrinks the failing case', async () => {
+  const defectScript = join(ROOT, 'properties', 'testing', 'plantStaleReads.ts');
+  const argv = ['properties/linearizability.property.ts', `--setupFilesAfterEnv=${defectScript}`];
+  const { code, output } = await runJest(argv, { PROPERTY_SEED: '', PROPERTY_RUNS: '' });
+  expect(output).toContain('is not linearizable for the model etcd');
+  expect(code).toBe(1);
+  expect(output.match(/^ +\d+ client /gm)!.length).toBeLessThanOrEqual(4);
+  expect(output.match(/^ +\d+ fault /gm)?.length ?? 0).toBeLessThanOrEqual(2);
+});
+
+test('kill.chaos.ts detects a member that skips a log entry after a restart', async () => {
+  const output = await failureOn('skipsEntryAfterRestart', 'chaos/kill.chaos.ts');
+  expect(output).toMatch(/^\s+> \d+ \|\s+await expect\(clients\)\.toHold\(\)/m);
+  expect(output).toMatch(/^\s+counterexample$/m);
+});
+
+test('lag.chaos.ts detects a leader that never sends a snapshot', async () => {
+  const output = await failureOn('neverSendsSnapshots', 'chaos/lag.chaos.ts', '-t', 'kill');
+  expect(output).toMatch(/m\d to catch up/);
+});
+
+if (hasProc()) {
+  test('memory.chaos.ts detects a store that keeps its whole log in memory', async () => {
+    const output = await failureOn('keepsEveryEntryInMemory', 'chaos/memory.chaos.ts');
+    expect(output).toMatch(/\d+ MiB written +\d+ MiB of memory/);
+  });
+} else it.todo('skipped: needs Linux');
+
+describe('without a Docker engine', () => {
+  const noEngine = { DOCKER_HOST: `unix://${join(OUT_DIR, 'missing.sock')}` };
+  const argv = ['chaos/kill.chaos.ts'];
+
+  it('the chaos tests fall back to local processes and print a notice', async () => {
+    const { code, output } = await runJest(argv, { ...noEngine, CHAOS_RUNTIME: '' });
+    expect(output).toMatch(/Running reference on local processes, not in containers, because /);
+    expect(output).toContain('1 passed, 1 total');
+    expect(code).toBe(0);
+  });
+
+  it('the chaos tests fail if containers were explicitly requested', async () => {
+    const { code, output } = await runJest(argv, { ...noEngine, CHAOS_RUNTIME: 'container' });
+    expect(output).toContain('error: cannot run in containers');
+    expect(code).toBe(64);
+  });
+});
