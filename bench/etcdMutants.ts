@@ -22,8 +22,8 @@ import { plans } from '../chaos/plans/draw/drawPlan';
 import type { Plan } from '../chaos/plans/format/plan';
 import { isSelfExplaining, type Symptom } from '../chaos/plans/format/symptoms';
 import type { Failure } from '../chaos/plans/execute/failure';
-import type { Ground } from '../chaos/plans/execute/ground';
-import { Turns } from '../chaos/time/schedule/limiter';
+import type { Executor } from '../chaos/plans/execute/executor';
+import { ConcurrencyLimiter } from '../chaos/time/schedule/limiter';
 import { Random } from '../chaos/time/random';
 import { CASES_DEFAULT } from '../chaos/suites/searches/explore/explore';
 import { groupBy } from '../src/base/helpers/lists';
@@ -46,29 +46,29 @@ const PATIENCE_MS = 8_000;
 const COMPARED_RUNS = 5;
 const { signal } = new AbortController();
 const scratch = mkdtempSync(join(tmpdir(), 'crucible-mutants-'));
-const turns = new Turns();
+const turns = new ConcurrencyLimiter();
 let fileCount = 0;
 
 const { binary, mutants: allMutants } = buildMutatedEtcd(flags.etcd, scratch);
 const etcdAt = (path: string) => ({ kind: 'etcd', runtime: 'process', binary: path }) as const;
 
 /** A script sets the variable, because a target's own variables would all be masked as secrets. */
-function groundWith(build: OpenedBuild, variable: string): Ground {
+function executorWith(build: OpenedBuild, variable: string): Executor {
   const script = join(scratch, `etcd-${++fileCount}`);
   writeFileSync(script, `#!/bin/sh\n${variable} exec '${binary}' "$@"\n`, { mode: 0o755 });
-  return build.groundUntil(signal, etcdAt(script));
+  return build.executorUntil(signal, etcdAt(script));
 }
 
-const groundOf = (build: OpenedBuild, mutants: readonly number[]): Ground =>
-  groundWith(build, `MUTANT='${mutants.join(' ')}'`);
+const executorOf = (build: OpenedBuild, mutants: readonly number[]): Executor =>
+  executorWith(build, `MUTANT='${mutants.join(' ')}'`);
 
 /** Does some work on the unchanged build, and returns the mutants whose places it reaches. */
 async function reachedBy(
   build: OpenedBuild,
-  work: (ground: Ground) => Promise<unknown>,
+  work: (executor: Executor) => Promise<unknown>,
 ): Promise<ReadonlySet<number>> {
   const file = join(scratch, `hits-${++fileCount}`);
-  await turns.take(() => work(groundWith(build, `MUTANT_HITS='${file}'`)));
+  await turns.take(() => work(executorWith(build, `MUTANT_HITS='${file}'`)));
   return new Set(readFileSync(file, 'utf8').split('\n').map(Number));
 }
 
@@ -83,8 +83,8 @@ async function caseTrials(build: OpenedBuild, drawn: readonly Plan[]): Promise<r
     return Boolean(known.add(symptom));
   };
   const trialOf = async (plan: Plan): Promise<Trial> => ({
-    reached: await reachedBy(build, async (ground) => {
-      const { failure } = await ground.run(ignoring(plan), { isKnown: learn });
+    reached: await reachedBy(build, async (executor) => {
+      const { failure } = await executor.run(ignoring(plan), { isKnown: learn });
       if (failure !== undefined) learn(failure);
     }),
     run: async (mutants) => {
@@ -92,7 +92,7 @@ async function caseTrials(build: OpenedBuild, drawn: readonly Plan[]): Promise<r
         isKnown: ({ symptom }: Failure) => known.has(symptom),
         patienceMs: PATIENCE_MS,
       };
-      const { failure, doubt, stepCount } = await groundOf(build, mutants).run(
+      const { failure, doubt, stepCount } = await executorOf(build, mutants).run(
         ignoring(plan),
         options,
       );
@@ -107,19 +107,19 @@ async function caseTrials(build: OpenedBuild, drawn: readonly Plan[]): Promise<r
 
 /** As with `--baseline`, a difference must last through more runs. */
 async function comparisonTrial(build: OpenedBuild, part: Part): Promise<Trial> {
-  const record = async (ground: Ground): Promise<Recording> => {
+  const record = async (executor: Executor): Promise<Recording> => {
     const recording = new Recording();
-    const open = () => Promise.resolve<OpenedBuild>({ ...build, groundUntil: () => ground });
+    const open = () => Promise.resolve<OpenedBuild>({ ...build, executorUntil: () => executor });
     await part.record(recording, { open, signal } as PartContext);
     return recording;
   };
   const baseline: Recording[] = [];
-  const reached = await reachedBy(build, async (ground) => baseline.push(await record(ground)));
+  const reached = await reachedBy(build, async (executor) => baseline.push(await record(executor)));
   const run: Trial['run'] = async (mutants) => {
     let field: string | undefined;
     for (let at = 0; at < COMPARED_RUNS; at++) {
-      baseline[at] ??= await record(groundOf(build, []));
-      const { facts } = await record(groundOf(build, mutants));
+      baseline[at] ??= await record(executorOf(build, []));
+      const { facts } = await record(executorOf(build, mutants));
       [field] = [...mergedRuns(baseline).facts].flatMap(([key, { seen }]) =>
         fieldsThatDiffer(seen, facts.get(key)?.seen ?? {}),
       );

@@ -111,7 +111,7 @@ jobs:
         with: { node-version: 22, cache: npm }
       - uses: actions/setup-go@v6
         with: { go-version: stable }
-      - run: npm ci && .ci/storesInUse ${{ matrix.etcd }}
+      - run: npm ci && .ci/liveClusters ${{ matrix.etcd }}
   kubernetes:
     runs-on: ubuntu-latest
     timeout-minutes: 90

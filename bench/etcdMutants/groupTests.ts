@@ -2,7 +2,7 @@
  * Finds the mutants that fail some trial. Most pass, so many are switched on together, and only a
  * group that fails is split. One mutant can hide another, so the counts are lower bounds.
  */
-import { Turns } from '../../chaos/time/schedule/limiter';
+import { ConcurrencyLimiter } from '../../chaos/time/schedule/limiter';
 
 export interface Trial {
   /** The mutants whose places the unchanged build reaches in this trial. */
@@ -29,7 +29,7 @@ export class GroupTests {
   /** The mutants of failed groups. Other trials wait for their verdict. */
   private readonly suspects = new Set<number>();
   private readonly splits: Promise<void>[] = [];
-  private readonly turns = new Turns();
+  private readonly turns = new ConcurrencyLimiter();
 
   constructor(private readonly onFound: (mutant: number, failure: string) => void) {}
 

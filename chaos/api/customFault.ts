@@ -4,7 +4,7 @@ import { healEverything } from '../cluster/faults/healing';
 import { capabilities, type Capability, type RunningCluster } from '../cluster/targets/target';
 import { checkOptions } from '../cluster/targets/checkOptions';
 import { tryReadFile } from '../../src/base/runtime/systemFiles';
-import { noteFault, noteIdleFault } from './substance';
+import { noteFault, noteIdleFault } from './vacuityCheck';
 
 /** The members that a fault targets. There is always at least one. */
 export type Struck = readonly [string, ...string[]];

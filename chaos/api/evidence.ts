@@ -21,7 +21,7 @@ const PROGRESS_COUNT = 50;
 const PROGRESS_MS = 2_000;
 
 /** A group of clients, as far as its evidence is concerned. */
-export interface Witness {
+export interface ClientEvidence {
   /** The number of operations that have succeeded. */
   readonly okCount: number;
   properties(): Promise<readonly CheckResult[]>;
@@ -46,12 +46,12 @@ export async function awaitProgress(stage: Stage, count: () => number): Promise<
 }
 
 export class TestEvidence {
-  private readonly lifetimes = new Map<Witness, Lifetime>();
+  private readonly lifetimes = new Map<ClientEvidence, Lifetime>();
   private resetAt = 0;
 
   constructor(private readonly stage: Stage) {}
 
-  add(group: Witness, isLoad: boolean): void {
+  add(group: ClientEvidence, isLoad: boolean): void {
     const start = this.stage.recordings.clock();
     this.lifetimes.set(group, { start, end: Infinity, isLoad, files: this.dataFiles() });
   }
@@ -72,7 +72,7 @@ export class TestEvidence {
   }
 
   /** Runs the checks of a group, and adds an inconclusive one if they passed without evidence. */
-  async check(group: Witness): Promise<readonly CheckResult[]> {
+  async check(group: ClientEvidence): Promise<readonly CheckResult[]> {
     const results = await group.properties();
     const lifetime = this.lifetimes.get(group)!;
     lifetime.end = Math.min(lifetime.end, this.stage.recordings.clock());
@@ -88,7 +88,7 @@ export class TestEvidence {
     return faultsOf(this.stage).filter(({ start }) => start > end);
   }
 
-  private findGap(group: Witness, own: Lifetime): string | undefined {
+  private findGap(group: ClientEvidence, own: Lifetime): string | undefined {
     const checked = [...this.lifetimes.values()].filter((one) => one === own || !one.isLoad);
     const runningAt = (time: number) =>
       checked.filter(({ start, end }) => start < time && time < end);
@@ -97,9 +97,9 @@ export class TestEvidence {
       // Clients that start during a fault of some members test its healing.
       const isLate = runningAt(fault.start).length === 0 && !fault.hitsAll;
       const moments = isLate ? fault.moments.slice(-1) : fault.moments;
-      const witnesses = runningAt(isLate ? moments[0]!.time : fault.start);
-      if (witnesses.includes(own)) faults.push({ ...fault, moments });
-      if (witnesses.length > 0) continue;
+      const groups = runningAt(isLate ? moments[0]!.time : fault.start);
+      if (groups.includes(own)) faults.push({ ...fault, moments });
+      if (groups.length > 0) continue;
       return fault.start < own.start
         ? `no clients ran before "${fault.name}". Start them before the first fault`
         : `toHold() had stopped the clients before "${fault.name}". Call it after the last fault`;

@@ -1,6 +1,6 @@
 /** `raft-crucible/chaos`: chaos tests in Jest, Vitest or `node:test`. See `withCluster.ts`. */
 
-export { faults } from './substance';
+export { faults } from './vacuityCheck';
 export type {
   CorruptionOptions,
   FileCallOptions,

@@ -87,7 +87,7 @@ export function registerSubject<T extends object>(
 export const chaosMatchers = {
   async toHold(this: { readonly isNot?: boolean | undefined }, subject: unknown, rules?: Rules) {
     const { verdict, message } = await checkSubject(subject, rules);
-    subjects.get(subject as object)![0].substance.matcherCalls += 1;
+    subjects.get(subject as object)![0].vacuity.matcherCalls += 1;
     const pass = verdict === 'unknown' ? this.isNot === true : verdict === 'ok';
     return { pass, message: () => message };
   },
@@ -122,7 +122,7 @@ function checkSubject(subject: unknown, rules: Rules = {}) {
     state.checkResults.set(source.name, properties);
     const verdict = overallVerdict(properties);
     // A test that goes on after a check has not passed must have expected that.
-    state.substance.hasOwnAssertions ||= Object.keys(rules).length > 0 || verdict !== 'ok';
+    state.vacuity.hasOwnAssertions ||= Object.keys(rules).length > 0 || verdict !== 'ok';
     return { verdict, message: messageOf(properties, state) };
   });
 }

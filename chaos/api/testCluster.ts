@@ -92,7 +92,7 @@ export class TestCluster {
         const bulk = hasFailed ? [] : await checkBulkWrites(stage);
         const hasHashes = stage.cluster.capabilities.has('hash') && stage.names.length > 1;
         const hasData = hasHashes || bulk.some(({ verdict }) => verdict === 'ok');
-        state.substance.clusterCheck = hasData ? 'comparedData' : 'noData';
+        state.vacuity.clusterCheck = hasData ? 'comparedData' : 'noData';
         return [...results, ...bulk];
       },
     });
@@ -154,7 +154,7 @@ export class TestCluster {
     checkOptions('clients', options, clientsSchema);
     const { state, stage } = this;
     const isLoad = options.loadOnly === true;
-    state.substance.hasLoad ||= isLoad;
+    state.vacuity.hasLoad ||= isLoad;
     const start = (): ClientGroup => {
       if (typeof workload === 'string' || 'generator' in workload) {
         const settings = { watchers: defaultWatcherCount(workload), ...options };
@@ -210,7 +210,7 @@ export class TestCluster {
       const example = "during(faults.kill('leader'), () => clients.acknowledged(100))";
       throw new TypeError(`during takes a fault and a function, as in ${example}`);
     }
-    this.state.substance.hasUsedFault = true;
+    this.state.vacuity.hasUsedFault = true;
     return this.state.step(`during(${fault.name})`, async () => {
       await this.state.evidence.beforeFault(fault.needs);
       // Wait for an election, or else the fault would hit a random member instead of that role.
@@ -228,8 +228,8 @@ export class TestCluster {
   sweepCrashPoints(work: () => unknown, options: SweepOptions = {}): Promise<SweepResult> {
     checkSweepArguments(work, options);
     const { state } = this;
-    state.substance.hasConditions = true;
-    state.substance.hasOwnAssertions ||= options.check !== undefined;
+    state.vacuity.hasConditions = true;
+    state.vacuity.hasOwnAssertions ||= options.check !== undefined;
     return state.step('sweepCrashPoints()', async () => {
       await state.evidence.beforeFault([]);
       const sweep = new CrashSweep(state, work, options);
@@ -249,7 +249,7 @@ export class TestCluster {
     // High concurrency reaches a condition sooner, as members batch many writes into one fsync.
     const options = typeof what === 'function' ? { until: what, concurrency: 250 } : what;
     checkOptions('write', options, writeSchema);
-    this.state.substance.hasLoad = true;
+    this.state.vacuity.hasLoad = true;
     return this.state.step('write()', () =>
       stage.write({ key: () => BULK_KEY, ...options }, except),
     );
@@ -280,7 +280,7 @@ export class TestCluster {
   async boundedMemory(options: MemoryOptions = {}): Promise<void> {
     const stage = this.requireEtcdApi('boundedMemory()');
     stage.require(['ownStore', 'compaction']);
-    this.state.substance.hasOwnAssertions = true;
+    this.state.vacuity.hasOwnAssertions = true;
     const results = await this.state.step('boundedMemory()', () =>
       stage.boundedMemory({ ...this.memoryCap, ...options }),
     );
@@ -296,7 +296,7 @@ export class TestCluster {
    * condition counts as not yet true.
    */
   until(what: string, holds: () => boolean | Promise<boolean>, limitMs?: number): Promise<void> {
-    this.state.substance.hasConditions = true;
+    this.state.vacuity.hasConditions = true;
     return this.state.step(`until(${what})`, () => this.stage.until(what, holds, limitMs));
   }
 
@@ -310,7 +310,7 @@ export class TestCluster {
    * the end.
    */
   sometimes(name: string, holds: () => boolean | Promise<boolean>): void {
-    this.state.substance.hasOwnAssertions = true;
+    this.state.vacuity.hasOwnAssertions = true;
     this.state.sometimes(name, holds);
   }
 

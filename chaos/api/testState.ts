@@ -4,8 +4,8 @@ import { MemberCrash, type Stage } from '../stage';
 import { pause } from '../time/wait';
 import type { CheckResult } from '../../reports';
 import type { History } from '../../src/history';
-import { TestEvidence, type Witness } from './evidence';
-import { Substance } from './substance';
+import { TestEvidence, type ClientEvidence } from './evidence';
+import { VacuityCheck } from './vacuityCheck';
 
 /** Something that `toHold` can check. */
 export interface CheckSubject {
@@ -14,7 +14,7 @@ export interface CheckSubject {
   history(): History;
 }
 
-export interface ClientGroup extends CheckSubject, Witness {
+export interface ClientGroup extends CheckSubject, ClientEvidence {
   acknowledged(count: number, limitMs?: number): Promise<void>;
   stop(): Promise<void>;
   /** Keeps the clients from beginning steps, until the returned function is called. */
@@ -70,7 +70,7 @@ export class TestState {
   readonly checkResults = new Map<string, readonly CheckResult[]>();
   readonly customClients: { stop(): Promise<void> }[] = [];
   readonly groups: GroupSlot[] = [];
-  readonly substance = new Substance();
+  readonly vacuity = new VacuityCheck();
   /** Says what a running sweep has done so far. */
   describeSweep: (() => string) | undefined;
   nextCrashNumber = 1;

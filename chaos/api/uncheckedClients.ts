@@ -9,7 +9,7 @@ import { awaitProgress } from './evidence';
 import { withCause, withParagraphs } from './failure';
 import { messageOf } from './matcher';
 import { findBuiltInGap } from './readEvidence';
-import { warn } from './substance';
+import { warn } from './vacuityCheck';
 import type { ClientGroup, TestState } from './testState';
 
 const ADVICE =
@@ -53,7 +53,7 @@ function uncheckedClients({ clientsToCheck, checkResults }: TestState): readonly
 export async function checkAtEnd(state: TestState, isSkipped: boolean): Promise<void> {
   await checkForgotten(state, isSkipped);
   const hasClients = state.clientsToCheck.length > 0 || state.groups.some((one) => !one.isRunning);
-  if (!isSkipped) state.substance.check(state.stage, hasClients);
+  if (!isSkipped) state.vacuity.check(state.stage, hasClients);
 }
 
 /** An inconclusive check only warns, unless no operation succeeded: the test did not ask for it. */
@@ -77,7 +77,7 @@ async function checkForgotten(state: TestState, isSkipped: boolean): Promise<voi
 
 /** Reads the data back once more, if a fault came after the last `toHold`. */
 async function checkLaterFault(state: TestState, isSkipped: boolean): Promise<void> {
-  const { stage, checkResults, substance } = state;
+  const { stage, checkResults, vacuity } = state;
   const clients = state.clientsToCheck.at(-1);
   if (!clients || overallVerdict(checkResults.get(clients.name) ?? []) !== 'ok') return;
   const faults = state.evidence.faultsAfterChecks();
@@ -93,7 +93,7 @@ async function checkLaterFault(state: TestState, isSkipped: boolean): Promise<vo
   }
   if (overallVerdict(results) === 'fail') return warn(`${messageOf(results, state)}\n\n${advice}`);
   const hasEvidence = results.length > 0 && clients.findGap(faults) === undefined;
-  if (!hasEvidence && !isSkipped && substance.clusterCheck !== 'comparedData') warn(advice);
+  if (!hasEvidence && !isSkipped && vacuity.clusterCheck !== 'comparedData') warn(advice);
 }
 
 /**

@@ -171,9 +171,8 @@ class TestRun {
     const { signal } = this.interruption;
     const { runner, options } = this;
     const state = new TestState(stage, this.startMs + (runner.timeoutMs ?? Infinity));
-    state.substance.hasOwnAssertions =
-      options.ownAssertions ?? options.memoryBytesMax !== undefined;
-    state.substance.mayHaveAssertions =
+    state.vacuity.hasOwnAssertions = options.ownAssertions ?? options.memoryBytesMax !== undefined;
+    state.vacuity.mayHaveAssertions =
       options.ownAssertions !== false && ASSERT_CALL.test(String(body));
     this.state = state;
     const checkClients = (isSkipped: boolean): Promise<void> =>
@@ -181,7 +180,7 @@ class TestRun {
     const runBody = async (): Promise<void> => {
       try {
         const cluster = new TestCluster(state, options.memoryBytesMax);
-        await state.substance.observe(() => body(cluster), runner.assertionCount);
+        await state.vacuity.observe(() => body(cluster), runner.assertionCount);
         await state.conclude();
       } catch (error) {
         // A skip must not hide a violation in the part of the test that ran.

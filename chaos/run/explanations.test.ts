@@ -7,7 +7,7 @@ import { withKnown } from '../../reports/verdict/known/knownFailures';
 import { op } from '../../src/history';
 import { planText } from '../plans/format/planFile';
 import { failureOfRow, signatureOfRow } from '../suites/table/results';
-import { rowsOf } from '../suites/table/rows';
+import { rowsOf } from '../suites/table/profiles';
 import { withExplanations } from './explanations';
 import { flawsIn } from '../suites/table/leads';
 

@@ -15,7 +15,7 @@ import { parsePlan } from '../plans/format/planFile';
 import { effectsOfRows } from '../suites/table/effects';
 import { API, signatureOfRow } from '../suites/table/results';
 import type { Outcomes } from '../suites/table/validate';
-import type { Row } from '../suites/table/rows';
+import type { Row } from '../suites/table/profiles';
 import { conditionsOf } from '../plans/triage/conditions';
 
 type Failure = PropertyResult & { readonly finding: Finding };

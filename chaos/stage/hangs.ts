@@ -87,7 +87,7 @@ export async function findHangs(
  */
 export async function hangInScript(session: Session): Promise<FailVerdict | undefined> {
   const { names, running, restarted, untouched } = session;
-  if (session.describeOffence().fault?.isActive || 2 * running.length <= names.length)
+  if (session.describeObserved().fault?.isActive || 2 * running.length <= names.length)
     return undefined;
   const probeAll = (members: readonly string[], probe: Probe): Promise<readonly Hang[]> =>
     findHangs(session, { members, probe, isRecorded: true });

@@ -349,7 +349,7 @@ export class Session {
   }
 
   /** Describes the step that violated a check (identified by `mark`), and the fault before it. */
-  describeOffence(mark?: StepMark): Pick<FindingDetails, 'step' | 'fault'> {
+  describeObserved(mark?: StepMark): Pick<FindingDetails, 'step' | 'fault'> {
     const { operations, faults } = this.recorder.history();
     const marked = this.findMarkedStep(mark, operations);
     // Ignore when a watch was created: the fault that broke it may have been injected later.

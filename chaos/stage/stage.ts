@@ -194,7 +194,7 @@ export class Stage extends Session implements AsyncDisposable {
       );
     if (this.target.description.target === 'endpoints') return ruleChecks;
     const seconds = this.recordings.clock() / 1e9;
-    const hasFaults = this.describeOffence().fault !== undefined;
+    const hasFaults = this.describeObserved().fault !== undefined;
     return [...ruleChecks, ...checkAlive(this.crashes, this.names.length, seconds, { hasFaults })];
   }
 

@@ -156,7 +156,7 @@ export class Supervisor {
     const history = stage.recorder.history();
     const time = stage.recordings.timeOf(atMs);
     const request = precedingRequest(history, member, time);
-    const { fault } = stage.describeOffence();
+    const { fault } = stage.describeObserved();
     const step = request && {
       text: describeInvocation(request),
       member,

@@ -2,7 +2,7 @@
 import type { RequestOutcome } from '../../src/etcd/client';
 import { Testbed } from '../plans/ledger/testbed';
 import { Members } from '../plans/execute/members';
-import { Scene } from '../plans/execute/scene';
+import { Execution } from '../plans/execute/execution';
 import { Stage } from '../stage';
 import { findHangs } from '../stage/hangs';
 import { stubCluster, stubStatus } from '../stage/testing';
@@ -57,7 +57,7 @@ const waits: Readonly<Record<string, (store: Store) => Promise<unknown>>> = {
     const sendAs = () => Promise.resolve({ type: store.isUp ? 'served' : 'void', error: '' });
     const sender = { client: {}, sendAs } as never;
     const { cluster, signal } = store.stage;
-    return new Members(new Scene(cluster, sender, signal, LIMIT_MS)).settle();
+    return new Members(new Execution(cluster, sender, signal, LIMIT_MS)).settle();
   },
   'a sweep': ({ stage, send }) => {
     const parts = { stage, reconnects: [], ledger: { client: stage.client }, isDown: () => false };

@@ -163,7 +163,7 @@ export class SimWorld implements SimCluster, NetworkObserver {
     const fields = member.refresh();
     this.invariants.handled(member, this.eventKind);
     if (fields === 0) {
-      if (this.touchedDisk) this.nemesis.hunter.observe(member);
+      if (this.touchedDisk) this.nemesis.triggers.observe(member);
       this.touchedDisk = false;
       return;
     }
@@ -181,7 +181,7 @@ export class SimWorld implements SimCluster, NetworkObserver {
     );
     this.invariants.changed(member, fields);
     if (now.role === 'leader' && before?.role !== 'leader') this.countElection(member);
-    this.nemesis.hunter.observe(member);
+    this.nemesis.triggers.observe(member);
     member.markChecked();
   }
 
@@ -236,7 +236,7 @@ export class SimWorld implements SimCluster, NetworkObserver {
     this.checkConfig(member, index, this.members[member - 1]!.conf);
     this.configChanged(member);
     this.memberRecords.changedAt(member, index, this.members[member - 1]!);
-    this.nemesis.hunter.trigger('installed', this.members[member - 1]!);
+    this.nemesis.triggers.trigger('installed', this.members[member - 1]!);
     const hash = this.members[member - 1]!.driver!.machine.hash();
     this.stateMachines.installed(member, index, hash);
   }
@@ -306,10 +306,10 @@ export class SimWorld implements SimCluster, NetworkObserver {
       trace.message(TraceKind.deliver, member, raftMessage);
       this.invariants.arriving(member, raftMessage);
       if (raftMessage.type === 'timeoutNow')
-        this.nemesis.hunter.trigger('leaving', this.members[raftMessage.from - 1]!);
+        this.nemesis.triggers.trigger('leaving', this.members[raftMessage.from - 1]!);
     } else if (message.kind === 'snapshotChunk') {
       const isLast = message.offset + message.data.length === message.totalBytes;
-      this.nemesis.hunter.chunkReceived(this.members[member - 1]!, message.from, isLast);
+      this.nemesis.triggers.chunkReceived(this.members[member - 1]!, message.from, isLast);
       trace.record(
         TraceKind.chunk,
         member,

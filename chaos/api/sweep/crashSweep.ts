@@ -2,15 +2,15 @@
 import { rmSync } from 'node:fs';
 
 import { callFaults, type CallFault } from '../../cluster/faults/fileCallTrap';
-import { warn } from '../substance';
+import { warn } from '../vacuityCheck';
 import type { TestState } from '../testState';
-import { Agenda } from './agenda';
+import { VisitQueue } from './visitQueue';
 import { Failures } from './failures';
 import type { SweepOptions, SweepResult } from './options';
 import { readProgress, writeProgress } from './progressFile';
 import { describeProgress, missWarnings, powerWarnings } from './report';
 import { plainRestart, visitNamed, type Visit } from './visit';
-import { Visitor } from './visitor';
+import { VisitRunner } from './visitRunner';
 
 /** The rest of the test's time is for shrinking, and for the test's own end. */
 const TIME_SHARE = 0.7;
@@ -20,8 +20,8 @@ const patience = { share: 0.1, msMax: 10_000 };
 export class CrashSweep {
   private readonly faults: readonly CallFault[];
   private readonly only: readonly Visit[] | undefined;
-  private readonly agenda: Agenda;
-  private readonly visitor: Visitor;
+  private readonly queue: VisitQueue;
+  private readonly runner: VisitRunner;
   private readonly failures: Failures;
   private readonly endMs: number;
   private readonly patienceMs: number;
@@ -43,16 +43,16 @@ export class CrashSweep {
     this.patienceMs = Math.min(patience.share * limitMs, patience.msMax);
     const { random } = state.stage;
     const settings = { faults, model, rounds, exclude, isStart: activity !== undefined, random };
-    const agenda = (this.agenda = new Agenda(settings, readProgress(options.resume)));
-    this.visitor = new Visitor(state, {
+    const queue = (this.queue = new VisitQueue(settings, readProgress(options.resume)));
+    this.runner = new VisitRunner(state, {
       work,
       sweep: options,
       model,
       hasPower: faults.includes('power'),
-      isExcluded: (file) => agenda.isExcluded(file),
-      see: (occasion, isArmed) => agenda.see(occasion, isArmed),
+      isExcluded: (file) => queue.isExcluded(file),
+      see: (pendingCall, isArmed) => queue.see(pendingCall, isArmed),
     });
-    this.failures = new Failures(state, this.visitor);
+    this.failures = new Failures(state, this.runner);
   }
 
   async run(): Promise<SweepResult> {
@@ -63,12 +63,12 @@ export class CrashSweep {
     if (options.aim === 'leader' || options.aim === 'follower') stage.require(['leader']);
     let result: SweepResult;
     try {
-      await failures.attempt(() => this.visitor.checkMembers());
+      await failures.attempt(() => this.runner.checkMembers());
       await (this.only ? this.repeat(this.only) : this.search());
       result = this.result();
       await failures.shrinkAll();
     } finally {
-      rmSync(this.visitor.crashDirectory, { recursive: true, force: true });
+      rmSync(this.runner.crashDirectory, { recursive: true, force: true });
     }
     if (failures.all.length > 0) throw failures.conclude(describeProgress(result));
     if (result.visited === 0) throw new Error(`the sweep injected no fault: ${this.obstacle()}`);
@@ -105,52 +105,52 @@ export class CrashSweep {
   }
 
   private async search(): Promise<void> {
-    const { agenda, visitor, options, failures } = this;
+    const { queue, runner, options, failures } = this;
     /** The visits that have failed count as made, but a later run must make them again. */
     const failed = new Set<string>();
     const save = (): void =>
-      writeProgress(options.resume, new Map([...agenda.passes].filter(([k]) => !failed.has(k))));
+      writeProgress(options.resume, new Map([...queue.passes].filter(([k]) => !failed.has(k))));
     let goesOn = true;
     let last: string | undefined;
-    for (let quietSinceMs = performance.now(); goesOn && !agenda.isDone && this.hasBudget;) {
+    for (let quietSinceMs = performance.now(); goesOn && !queue.isDone && this.hasBudget;) {
       let key: string | undefined;
       const failureCount = failures.all.length;
       goesOn = await this.attempt(() =>
-        visitor.run((occasion) => {
-          const choice = agenda.choose(occasion);
+        runner.run((pendingCall) => {
+          const choice = queue.choose(pendingCall);
           if (choice) [key, last, this.visited] = [choice.key, choice.key, this.visited + 1];
           return choice?.visit;
         }),
       );
       if (failures.all.length > failureCount) failed.add(last!);
       const isOutOfPatience = performance.now() > quietSinceMs + this.patienceMs;
-      agenda.endRun(key, isOutOfPatience);
+      queue.endRun(key, isOutOfPatience);
       if (key !== undefined || isOutOfPatience) quietSinceMs = performance.now();
       if (key !== undefined || !goesOn) save();
     }
     // The last fault may have left damage that only another start reveals.
-    if (goesOn && visitor.strikes.some(({ visit }) => visit.fault !== 'hold'))
-      await this.attempt(() => visitor.make(plainRestart));
+    if (goesOn && runner.injections.some(({ visit }) => visit.fault !== 'hold'))
+      await this.attempt(() => runner.make(plainRestart));
     if (failures.all.length > 0) {
       failed.add(last!);
       save();
       return;
     }
-    if (!agenda.isDone) return;
+    if (!queue.isDone) return;
     writeProgress(options.resume);
     // The earlier runs have made every visit, so this one begins again.
-    if (this.visited === 0 && agenda.restart()) await this.search();
+    if (this.visited === 0 && queue.restart()) await this.search();
   }
 
   private async repeat(visits: readonly Visit[]): Promise<void> {
-    const { visitor, options, failures } = this;
+    const { runner, options, failures } = this;
     let isComplete = false;
     const makeAll = async (): Promise<void> => {
-      const { length } = visitor.strikes;
+      const { length } = runner.injections;
       try {
-        if (await visitor.makeAll(visits, this.patienceMs)) isComplete = true;
+        if (await runner.makeAll(visits, this.patienceMs)) isComplete = true;
       } finally {
-        this.visited += visitor.strikes.length - length;
+        this.visited += runner.injections.length - length;
       }
     };
     for (let round = 0; round < (options.rounds ?? 1) && performance.now() < this.endMs; round++)
@@ -167,10 +167,10 @@ export class CrashSweep {
   }
 
   private result(): SweepResult {
-    const { agenda, visited, faults, options, state } = this;
+    const { queue, visited, faults, options, state } = this;
     const { cluster, names } = state.stage;
-    const points = [...agenda.points].sort();
-    const { remaining, missed } = this.only ? { remaining: 0, missed: [] } : agenda;
+    const points = [...queue.points].sort();
+    const { remaining, missed } = this.only ? { remaining: 0, missed: [] } : queue;
     const result = { points, visited, remaining, missed, warnings: [] };
     const logs = names.flatMap((name) => cluster.gateOf?.(name)?.log ?? []);
     const mappedFiles = [...new Set(logs.flatMap((log) => log.mappedFiles))];

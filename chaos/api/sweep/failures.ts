@@ -15,13 +15,13 @@ import {
   causeLines,
   causesOf,
   describeFailure,
-  describeStrike,
+  describeInjection,
   isRepeated,
   type Failure,
 } from './report';
 import { exactVisit, shrink } from './shrink';
 import { nameOfVisit, type Visit } from './visit';
-import { Defect, type Visitor } from './visitor';
+import { Defect, type VisitRunner } from './visitRunner';
 
 /** How long a trial waits for the moment of a fault. */
 const TRIAL_PATIENCE_MS = 5_000;
@@ -31,8 +31,8 @@ const MARGIN_MS = 5_000;
 /** Its message already has the findings and the logs. The cluster has moved on since. */
 export class SweepFailure extends Error {}
 
-function namesOf({ strikes }: Failure): readonly string[] {
-  return strikes.map((strike) => nameOfVisit(exactVisit(strike)));
+function namesOf({ injections }: Failure): readonly string[] {
+  return injections.map((injection) => nameOfVisit(exactVisit(injection)));
 }
 
 /** Distinguishes crashes, so that shrinking does not drift from one defect to another. */
@@ -48,7 +48,7 @@ function withFaults(result: CheckResult, failure: Failure): CheckResult {
   if (result.verdict !== 'fail') return result;
   const { finding, counterexample } = result;
   const name = causesOf(failure)
-    .map(({ visit }) => describeStrike(visit))
+    .map(({ visit }) => describeInjection(visit))
     .join(', then ');
   const lines = [...causeLines(failure), ...(counterexample?.lines ?? [])];
   return {
@@ -67,7 +67,7 @@ export class Failures {
 
   constructor(
     private readonly state: TestState,
-    private readonly visitor: Visitor,
+    private readonly runner: VisitRunner,
   ) {
     const { capabilities, companions } = state.stage.cluster;
     // A companion, such as a database, would keep its data from one trial to the next.
@@ -82,7 +82,7 @@ export class Failures {
       return undefined;
     } catch (error) {
       if (!(error instanceof Defect)) throw error;
-      if (this.visitor.strikes.length === 0) throw this.asError(error);
+      if (this.runner.injections.length === 0) throw this.asError(error);
       this.trialMs = Math.max(this.trialMs, performance.now() - startMs);
       return this.capture(error);
     }
@@ -91,7 +91,7 @@ export class Failures {
   /** Returns whether the store and the clients have started again, and work. */
   async startAfresh(): Promise<boolean> {
     if (!this.canStartAfresh) return false;
-    await this.visitor.startAfresh().catch(() => (this.canStartAfresh = false));
+    await this.runner.startAfresh().catch(() => (this.canStartAfresh = false));
     this.state.stage.signal.throwIfAborted();
     return this.canStartAfresh;
   }
@@ -131,7 +131,7 @@ export class Failures {
       }
     }
     // A test that expects this failure goes on, and its clients have nothing more to show.
-    state.substance.hasOwnAssertions = true;
+    state.vacuity.hasOwnAssertions = true;
     // A failure that cannot be repeated has no other record of what its clients did.
     const needed = all.flatMap((failure) => (isRepeated(failure) ? [] : failure.histories));
     for (const name of state.groups.splice(0).flatMap(({ restarted }) => restarted))
@@ -143,7 +143,7 @@ export class Failures {
 
   private async trial(visits: readonly Visit[]): Promise<Failure | undefined> {
     if (!(await this.startAfresh())) return undefined;
-    const run = () => this.visitor.makeAll(visits, TRIAL_PATIENCE_MS);
+    const run = () => this.runner.makeAll(visits, TRIAL_PATIENCE_MS);
     // A trial that fails before its first fault says nothing about that fault.
     return this.attempt(run).catch(() => void this.state.stage.signal.throwIfAborted());
   }
@@ -154,10 +154,10 @@ export class Failures {
   }
 
   private capture(defect: Defect): Failure {
-    const { state, visitor, directories } = this;
+    const { state, runner, directories } = this;
     const { stage } = state;
-    const strikes = visitor.strikes.slice(-2);
-    const fault = { name: describeStrike(strikes.at(-1)!.visit), isActive: false };
+    const injections = runner.injections.slice(-2);
+    const fault = { name: describeInjection(injections.at(-1)!.visit), isActive: false };
     const cause = { fault, trigger: 'fault' } as const;
     const results = new Map(
       [...defect.results].map(([name, own]) => [
@@ -168,13 +168,13 @@ export class Failures {
     const all = [...results.values()].flat();
     const finding = all.find((one) => one.finding && !one.symptomOf)?.finding;
     const directory = join(stage.options.directory!, `crash-${state.nextCrashNumber++}`);
-    renameSync(visitor.crashDirectory, directory);
+    renameSync(runner.crashDirectory, directory);
     directories.push(directory);
     for (const name of allNames(stage.cluster))
       writeFileSync(join(directory, `${name}.log`), fileTail(stage.cluster.log(name)!, MIB));
     const ownMessage = `The work or the check failed after a fault: ${defect.message}`;
     return {
-      strikes,
+      injections,
       kind: finding ? kindOf(finding) : 'own',
       message: finding ? messageOf(all, state) : ownMessage,
       results,

@@ -5,13 +5,13 @@ import type { CheckResult } from '../../../reports';
 import { counted, listed, plural } from '../../../src/base/helpers/words';
 import type { DiskModel } from '../../../src/base/disk/crashState';
 import type { CallFault } from '../../cluster/faults/fileCallTrap';
-import type { Strike } from './ambush';
+import type { Injection } from './failpoint';
 import type { SweepResult } from './options';
 import type { Visit } from './visit';
 
 export interface Failure {
   /** The last two faults before it, or all of them once it has been repeated. */
-  readonly strikes: readonly Strike[];
+  readonly injections: readonly Injection[];
   /** Failures of the same kind count as one defect while shrinking. */
   readonly kind: string;
   readonly message: string;
@@ -44,24 +44,24 @@ const faultNames: Readonly<Record<CallFault, string>> = {
 const LISTED_MAX = 5;
 
 /** Names a fault for the history. */
-export function describeStrike({ fault, point, state }: Visit): string {
+export function describeInjection({ fault, point, state }: Visit): string {
   const labels = state?.losses.map(({ label }) => label.replace(':', ' ')) ?? [];
   const moment = point ? ` at ${point}` : state ? ` with an unsynced ${listed(labels, 2)}` : '';
   return faultNames[fault] + moment;
 }
 
 /** Describes the loss of the first member. The others are given the same state. */
-export function describeStates({ states }: Strike): string {
+export function describeStates({ states }: Injection): string {
   const [[name, built] = []] = states;
   return (states.size > 1 ? `at ${name}, ` : '') + (built?.description ?? '');
 }
 
-function describeCause(strike: Strike): string {
-  const { visit, members, call } = strike;
+function describeCause(injection: Injection): string {
+  const { visit, members, call } = injection;
   const noCall = visit.state ? 'while no call was under way' : 'after the work';
   const moment = call ? `at a call to ${call.call} ${call.file} (${call.point})` : noCall;
   const cause = `${faultNames[visit.fault]} of ${listed(members)} ${moment}`;
-  return [cause, describeStates(strike)].filter(Boolean).join('; ');
+  return [cause, describeStates(injection)].filter(Boolean).join('; ');
 }
 
 export function isRepeated({ shrinking }: Failure): boolean {
@@ -69,17 +69,17 @@ export function isRepeated({ shrinking }: Failure): boolean {
 }
 
 /** Returns the faults that have proved to be enough, or else the last one. */
-export function causesOf(failure: Failure): readonly Strike[] {
-  return isRepeated(failure) ? failure.strikes : failure.strikes.slice(-1);
+export function causesOf(failure: Failure): readonly Injection[] {
+  return isRepeated(failure) ? failure.injections : failure.injections.slice(-1);
 }
 
 export function causeLines(failure: Failure): readonly string[] {
-  const { strikes, shrinking } = failure;
+  const { injections, shrinking } = failure;
   const labels = isRepeated(failure)
     ? ['Cause:', 'Then:']
-    : ['Earlier:', 'After:'].slice(-strikes.length);
+    : ['Earlier:', 'After:'].slice(-injections.length);
   return [
-    ...strikes.map((strike, i) => `${labels[i]!.padEnd(8)} ${describeCause(strike)}`),
+    ...injections.map((injection, i) => `${labels[i]!.padEnd(8)} ${describeCause(injection)}`),
     `         ${shrinkingTexts[shrinking]}`,
   ];
 }

@@ -3,13 +3,13 @@ import { shrink } from './shrink';
 import type { Visit } from './visit';
 
 function failureOf(visits: readonly Visit[]): Failure {
-  const strikes = visits.map((visit) => ({
+  const injections = visits.map((visit) => ({
     visit,
     members: [],
     call: undefined,
     states: new Map(),
   }));
-  return { strikes, kind: 'lost' } as unknown as Failure;
+  return { injections, kind: 'lost' } as unknown as Failure;
 }
 
 /** Shrinks an I/O error that always fails. A kill in its place fails only the first few times. */
@@ -31,7 +31,7 @@ it.each([
   [2, 'kill', 'complete'],
 ])('if a kill fails %d times, the cause is the %s', async (killFailures, fault, shrinking) => {
   expect(await shrinkWith(killFailures)).toMatchObject({
-    strikes: [{ visit: { fault } }],
+    injections: [{ visit: { fault } }],
     shrinking,
   });
 });

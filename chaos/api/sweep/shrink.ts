@@ -1,7 +1,7 @@
 /** Repeats the faults of a failure on a store without data, and looks for fewer and milder ones. */
 import { smallerStates } from '../../../src/base/disk/crashState';
 import { confirm, proofs, type Proof } from '../../plans/triage/confirmation';
-import type { Strike } from './ambush';
+import type { Injection } from './failpoint';
 import type { Failure } from './report';
 import { nameOfVisit, plainRestart, type Visit } from './visit';
 
@@ -15,16 +15,16 @@ export interface Trials {
 }
 
 /** Returns a visit that loses what a fault has lost, even if that was drawn or was everything. */
-export function exactVisit({ visit, states }: Strike): Visit {
+export function exactVisit({ visit, states }: Injection): Visit {
   const [built] = states.values();
   const { fault, point } = visit;
   if (fault !== 'power' || point === undefined || built === undefined) return visit;
   return { fault, point, state: { model: built.model, losses: built.losses } };
 }
 
-function milderVisits(strike: Strike): readonly Visit[] {
-  const { fault, point, state } = exactVisit(strike);
-  const [built] = strike.states.values();
+function milderVisits(injection: Injection): readonly Visit[] {
+  const { fault, point, state } = exactVisit(injection);
+  const [built] = injection.states.values();
   if (fault === 'kill' || fault === 'hold') return [];
   const smaller = fault === 'power' && built ? smallerStates(built) : [];
   return [
@@ -59,16 +59,18 @@ export async function shrink(failure: Failure, trials: Trials): Promise<Failure>
     }
     return undefined;
   };
-  const [last, previous] = failure.strikes.map(exactVisit).toReversed() as [Visit, Visit?];
+  const [last, previous] = failure.injections.map(exactVisit).toReversed() as [Visit, Visit?];
   // A fault can leave damage that only the next start reveals.
   const pairs = previous ? [plainRestart, last].map((second) => [previous, second]) : [];
   let best = await firstFailing([[last], ...pairs], proofs.faultOfSweep);
   if (best === undefined) return { ...failure, shrinking: isCutShort ? 'stopped' : 'unrepeated' };
   for (;;) {
-    const { strikes }: Failure = best;
-    const visits = strikes.map(exactVisit);
+    const { injections }: Failure = best;
+    const visits = injections.map(exactVisit);
     const next = await firstFailing(
-      strikes.flatMap((strike, i) => milderVisits(strike).map((one) => visits.with(i, one))),
+      injections.flatMap((injection, i) =>
+        milderVisits(injection).map((one) => visits.with(i, one)),
+      ),
       proofs.milderFaultOfSweep,
     );
     if (next === undefined)

@@ -23,7 +23,7 @@ export interface Visit {
 }
 
 /** A call that a member is about to make. */
-export interface Occasion {
+export interface PendingCall {
   readonly point: string;
   /** The file's real path, which the point has with masked numbers. */
   readonly file: string;
@@ -48,9 +48,9 @@ export function visitNamed(name: string): Visit | undefined {
 }
 
 /** Whether a call is the moment of a visit. The loss of a part waits until there are two parts. */
-export function isMomentOf({ point, state }: Visit, occasion: Occasion): boolean {
-  if (point !== undefined || state === undefined) return point === occasion.point;
-  const unsynced = occasion.unsynced(state.model);
+export function isMomentOf({ point, state }: Visit, pendingCall: PendingCall): boolean {
+  if (point !== undefined || state === undefined) return point === pendingCall.point;
+  const unsynced = pendingCall.unsynced(state.model);
   return state.losses.every(
     ({ label, first, last }) =>
       (unsynced.get(label) ?? 0) >= (first > 1 || last < Infinity ? 2 : 1),

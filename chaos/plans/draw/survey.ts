@@ -7,13 +7,13 @@ import { suits, type Scope } from './drawPlan';
 import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';
 import { requestOf } from '../format/plan';
-import type { GroundOptions } from '../execute/ground';
+import type { ExecutorOptions } from '../execute/executor';
 import { Sender } from '../execute/sender';
 
 const SAMPLE_MS = 10_000;
 const clusterSizes = [1, 3, 5];
 
-export interface Survey extends Pick<GroundOptions, 'hasOwnKeys' | 'fixedFlags'> {
+export interface Survey extends Pick<ExecutorOptions, 'hasOwnKeys' | 'fixedFlags'> {
   readonly scope: Scope;
 }
 

@@ -4,7 +4,7 @@ import { op } from '../../../src/history';
 import { ROOT } from '../../../src/etcd/kubernetes';
 import { create } from '../../../src/etcd/kubernetes/requests';
 import { CaseFailure } from './failure';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 import { backgroundKeys } from './sender';
 
 const BATCH_KEYS_MAX = 100;
@@ -19,24 +19,24 @@ export class Background {
 
   private readonly loadPrefix: string;
 
-  constructor(private readonly scene: Scene) {
-    this.loadPrefix = `${scene.sender.isKubernetes ? ROOT : backgroundKeys.key}load/`;
+  constructor(private readonly execution: Execution) {
+    this.loadPrefix = `${execution.sender.isKubernetes ? ROOT : backgroundKeys.key}load/`;
   }
 
   /** Writes the first keys of a cluster. If the store rejects some, the trace says so. */
   async fill(count: number, txnOps: number): Promise<void> {
-    const { scene, acknowledged } = this;
+    const { execution, acknowledged } = this;
     while (acknowledged.length < count) {
-      scene.signal.throwIfAborted();
+      execution.signal.throwIfAborted();
       const length = Math.min(BATCH_KEYS_MAX, txnOps, count - acknowledged.length);
       const puts = Array.from({ length }, (_, i) =>
         op.put(`${backgroundKeys.key}${acknowledged.length + i}`, '1'),
       );
-      const reply = await scene.send(0, op.txn({ success: puts }), scene.patienceMs);
+      const reply = await execution.send(0, op.txn({ success: puts }), execution.patienceMs);
       if (reply.type === 'lost' || reply.type === 'void')
         throw new Error(`the first keys could not be written: ${reply.error}`);
       if (reply.type !== 'served') {
-        scene.lines.push(
+        execution.lines.push(
           `the store takes only ${acknowledged.length} of those keys (${reply.error})`,
         );
         return;
@@ -47,15 +47,15 @@ export class Background {
 
   /** Runs `act` while several clients write to these members. */
   async underLoad(members: readonly number[], act: () => Promise<void>): Promise<void> {
-    const { scene } = this;
+    const { execution } = this;
     let acting: Promise<void> | undefined;
     let count = 0;
-    scene.lines.push(`${WRITERS} other clients write new keys, until the next step`);
+    execution.lines.push(`${WRITERS} other clients write new keys, until the next step`);
     const write = async (member: number): Promise<void> => {
       while (count < 2 * LOAD_WRITES) {
         if (++count === LOAD_WRITES) (acting = act()).catch(() => undefined);
         const key = `${this.loadPrefix}${++this.writeCount}`;
-        const reply = await scene.send(member, create(key, '1'), WRITE_MS);
+        const reply = await execution.send(member, create(key, '1'), WRITE_MS);
         if (reply.type !== 'served') return;
         if ('succeeded' in reply.value && reply.value.succeeded === true)
           this.acknowledged.push(key);
@@ -69,13 +69,13 @@ export class Background {
 
   /** Ends the case if a member lacks an acknowledged key. */
   async assertKept(member: number): Promise<void> {
-    const { scene, acknowledged } = this;
+    const { execution, acknowledged } = this;
     // A raw call may delete any key.
-    if (acknowledged.length === 0 || scene.used.has('calls')) return;
-    const { key, end } = scene.sender.isKubernetes
+    if (acknowledged.length === 0 || execution.used.has('calls')) return;
+    const { key, end } = execution.sender.isKubernetes
       ? { key: this.loadPrefix, end: `${this.loadPrefix.slice(0, -1)}0` }
       : backgroundKeys;
-    const reply = await scene.send(member, op.range(key, { end }), scene.patienceMs);
+    const reply = await execution.send(member, op.range(key, { end }), execution.patienceMs);
     if (reply.type === 'lost' || reply.type === 'void')
       throw new Error(`the other keys could not be read: ${reply.error}`);
     // An alarm may forbid all reads.
@@ -87,7 +87,7 @@ export class Background {
       kind: findingKinds.missing,
       symptom: 'missing-writes',
       expected: `all ${acknowledged.length} acknowledged keys of the other clients`,
-      actual: `${scene.names[member]} lacks ${missing.length} of them, such as "${missing[0]}"`,
+      actual: `${execution.names[member]} lacks ${missing.length} of them, such as "${missing[0]}"`,
     });
   }
 }

@@ -2,7 +2,7 @@
 import { findingKinds } from '../../../models';
 import { LeaseService } from '../../../src/api';
 import { FIRST_BULK_LEASE, LONG_TTL_SECONDS } from '../format/plan';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 
 const CLIENTS = 8;
 const SHORT_SECONDS_MAX = 5;
@@ -14,18 +14,18 @@ export class BulkLeases {
   private readonly granted = new Map<bigint, boolean>();
   private count = 0;
 
-  constructor(private readonly scene: Scene) {}
+  constructor(private readonly execution: Execution) {}
 
   async grant(count: number, members: readonly number[]): Promise<void> {
     const end = this.count + count;
-    this.scene.lines.push(`${CLIENTS} other clients ask for ${count} leases`);
-    this.scene.sender.leases.noteGrant(LONG_TTL_SECONDS, performance.now());
+    this.execution.lines.push(`${CLIENTS} other clients ask for ${count} leases`);
+    this.execution.sender.leases.noteGrant(LONG_TTL_SECONDS, performance.now());
     const grantAt = async (member: number): Promise<void> => {
       while (this.count < end) {
-        this.scene.signal.throwIfAborted();
+        this.execution.signal.throwIfAborted();
         const TTL = BigInt(ttlsSeconds[this.count % ttlsSeconds.length]!);
         const ID = FIRST_BULK_LEASE + BigInt(this.count++);
-        const reply = await this.scene.call(member, LeaseService.leaseGrant, { ID, TTL });
+        const reply = await this.execution.call(member, LeaseService.leaseGrant, { ID, TTL });
         if (reply.type !== 'served') return;
         // The store chooses the TTL, and a case does not wait for one that it has made longer.
         const lasts = reply.value.TTL >= LONG_TTL_SECONDS;
@@ -39,19 +39,19 @@ export class BulkLeases {
 
   /** Ends the case unless each member comes to list exactly the leases with a long TTL. */
   async assertExpired(members: readonly number[]): Promise<void> {
-    const { scene, granted } = this;
+    const { execution, granted } = this;
     const expected = 'only the leases whose TTL has not elapsed';
     const failure = { kind: findingKinds.noExpiry, symptom: 'wrong-leases', expected } as const;
     for (const member of granted.size > 0 ? members : []) {
-      await scene.expect(failure, async () => {
-        const list = await scene.call(member, LeaseService.leaseLeases, {});
+      await execution.expect(failure, async () => {
+        const list = await execution.call(member, LeaseService.leaseLeases, {});
         if (list.type !== 'served') return list.error;
         const listed = new Set(list.value.leases.map(({ ID }) => ID));
         const wrong = [...granted].find(([id, lasts]) => listed.has(id) !== lasts);
         if (wrong === undefined) return undefined;
         const [id, lasts] = wrong;
         Object.assign(failure, { kind: findingKinds[lasts ? 'earlyExpiry' : 'noExpiry'] });
-        return `${scene.names[member]} ${lasts ? 'lacks' : 'still lists'} lease ${id}`;
+        return `${execution.names[member]} ${lasts ? 'lacks' : 'still lists'} lease ${id}`;
       });
     }
   }

@@ -1,11 +1,11 @@
 /** A step with thousands of requests can take minutes, so it must not outlast the run. */
 import { Background } from './background';
 import { BulkLeases } from './bulkLeases';
-import { Scene } from './scene';
+import { Execution } from './execution';
 
 it.each([
-  ['keys', (scene: Scene) => new Background(scene).fill(10_000, 100)],
-  ['leases', (scene: Scene) => new BulkLeases(scene).grant(100, [0])],
+  ['keys', (execution: Execution) => new Background(execution).fill(10_000, 100)],
+  ['leases', (execution: Execution) => new BulkLeases(execution).grant(100, [0])],
 ])('a case makes no more %s once the run is stopped', async (_, step) => {
   const stop = new AbortController();
   const sendAs = jest.fn(() => {
@@ -14,7 +14,7 @@ it.each([
   });
   const cluster = { members: () => [], unexpectedExits: () => [] };
   const sender = { sendAs, leases: { noteGrant: jest.fn() } };
-  const scene = new Scene(cluster as never, sender as never, stop.signal, 1_000);
-  await expect(step(scene)).rejects.toThrow('stopped');
+  const execution = new Execution(cluster as never, sender as never, stop.signal, 1_000);
+  await expect(step(execution)).rejects.toThrow('stopped');
   expect(sendAs).toHaveBeenCalledTimes(1);
 });

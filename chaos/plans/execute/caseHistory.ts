@@ -7,7 +7,7 @@ import { scriptRules } from '../../stage/recordings';
 import { RequestLog } from '../../stage/requestLog';
 import { CaseFailure, type Failure } from './failure';
 import type { Model } from './model';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 
 export class CaseHistory {
   private readonly recorder = new HistoryRecorder({
@@ -15,10 +15,10 @@ export class CaseHistory {
     meta: { judge: { rules: scriptRules } },
   });
 
-  constructor(private readonly scene: Scene) {}
+  constructor(private readonly execution: Execution) {}
 
   begin(): void {
-    new RequestLog().observe(this.scene.sender.client, this.recorder, this.scene.names);
+    new RequestLog().observe(this.execution.sender.client, this.recorder, this.execution.names);
   }
 
   /** The rules let a restarted member serve older revisions from its own state. */
@@ -30,7 +30,9 @@ export class CaseHistory {
     const history = this.recorder.history();
     const isFollowed = model.isOn && model.adoptedAt === 0;
     const results = [
-      ...(isFollowed || this.scene.uses('tampering') ? [] : [checkSingleKeys(history.operations)]),
+      ...(isFollowed || this.execution.uses('tampering')
+        ? []
+        : [checkSingleKeys(history.operations)]),
       ...(model.options.isKubernetes ? [] : judgeRules(history, { findsCauses: false })),
     ];
     for (const { check, rule, violation } of results) {
@@ -38,7 +40,7 @@ export class CaseHistory {
       const { kind = check, message: actual, expected = check.title, traits = [] } = violation;
       const failure = { kind, symptom: `rule:${rule}`, actual, expected, traits } as const;
       if (isKnown(failure)) continue;
-      this.scene.lines.push(...counterexampleOf(violation, '').lines);
+      this.execution.lines.push(...counterexampleOf(violation, '').lines);
       throw new CaseFailure(failure);
     }
   }

@@ -6,21 +6,21 @@ import { join } from 'node:path';
 import { op } from '../../../src/history';
 import { soloClusters } from '../../suites/searches/requests/testing/soloCluster';
 import type { Step } from '../format/plan';
-import { Ground } from './ground';
+import { Executor } from './executor';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-past-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 it('the joined plans keep their keys, revisions and leases apart', async () => {
   const { signal } = new AbortController();
-  await using ground = new Ground({
+  await using executor = new Executor({
     makeCluster: soloClusters({}),
     isKubernetes: false,
     directory,
     signal,
   });
   const run = (steps: readonly Step[], mayReuse: boolean) =>
-    ground.run(
+    executor.run(
       { cluster: { members: 1 }, steps },
       { mayReuse, isKnown: () => true, lastPhase: 'checks' },
     );

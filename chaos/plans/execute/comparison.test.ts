@@ -63,7 +63,7 @@ it.each([
   [[FUTURE], COMPACTED, 'outOfRange', 'wrong-error:range'],
   [[FUTURE, COMPACTED], COMPACTED, 'outOfRange', undefined],
 ] as const)('where %j apply, "%s" with the code %s is %s', (errors, error, code, expected) => {
-  const rejection = { ground: 'validity', text: errors[0], errors } as const;
+  const rejection = { cause: 'validity', text: errors[0], errors } as const;
   const reply = { type: 'rejected', error, code, isDenial: false, isCertain: true } as const;
   expect(symptom(read, { rejection }, reply)).toBe(expected);
 });

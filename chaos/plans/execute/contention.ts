@@ -11,7 +11,7 @@ import { describePlanned } from '../format/traits';
 import { CaseFailure } from './failure';
 import type { Model } from './model';
 import { assertExpected, describeReply } from './responses';
-import { REQUEST_MS, type Scene } from './scene';
+import { REQUEST_MS, type Execution } from './execution';
 import type { Reply } from './reply';
 import { Watches } from './watches';
 
@@ -30,7 +30,7 @@ export class Contention implements AsyncDisposable {
   private error: Error | undefined;
 
   constructor(
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     private readonly model: Model,
   ) {}
 
@@ -55,7 +55,7 @@ export class Contention implements AsyncDisposable {
   async finish(): Promise<void> {
     this.phase = 'finishing';
     await Promise.all(this.clients);
-    this.scene.assertAlive();
+    this.execution.assertAlive();
     if (this.error !== undefined) throw this.error;
   }
 
@@ -66,11 +66,11 @@ export class Contention implements AsyncDisposable {
 
   /** A client waits for a member that is away, so that its requests also meet the recovery. */
   private async repeat({ step, member }: Addressed): Promise<void> {
-    const { scene, model } = this;
+    const { execution, model } = this;
     const { user = ROOT_ROLE, via, times = 1, cancelMs } = step;
     for (let count = 0; count < times && this.phase !== 'ended';) {
       const request = model.requestFor(step);
-      using watches = new Watches(scene);
+      using watches = new Watches(execution);
       const startMs = performance.now();
       const reply = await watches.send({ request, user, via }, member, cancelMs ?? REQUEST_MS);
       const exchange = { request, user, reply, startMs, endMs: performance.now() };

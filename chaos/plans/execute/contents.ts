@@ -15,7 +15,7 @@ import { withoutPadding } from '../format/traits';
 import { CaseFailure } from './failure';
 import { memberListAt } from './memberList';
 import { CATCH_UP_MS } from './missedWrites';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 import type { Reply } from './reply';
 import { allAlarms, backgroundKeys } from './sender';
 
@@ -58,7 +58,7 @@ export class ContentsReader {
 
   /** `allKeys` reads the keys of the case, before they are given its prefix. */
   constructor(
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     private readonly allKeys: RequestOf<'range'>,
     private readonly isKubernetes: boolean,
   ) {}
@@ -66,12 +66,12 @@ export class ContentsReader {
   /** Ends the case if the members keep differing in any part of their state. */
   async assertAgreement(members: readonly number[]): Promise<void> {
     if (members.length < 2) return;
-    const { scene } = this;
+    const { execution } = this;
     let part: StatePart | undefined;
     let previous = '';
     using unchanged = new ResponsiveTime();
     let hasDiverged = false;
-    await scene.waitFor(async () => {
+    await execution.waitFor(async () => {
       const all = await Promise.all(members.map((member) => this.read(member)));
       if (all.includes(undefined)) return 'a member does not report its state';
       const differing = all.flatMap((one) => all.flatMap((other) => differingParts(one!, other!)));
@@ -81,7 +81,7 @@ export class ContentsReader {
         .find((one) => differing.includes(one));
       if (part === undefined) return undefined;
       const text = all
-        .map((one, i) => `${scene.names[members[i]!]} has ${one!.parts[part!] ?? 'none'}`)
+        .map((one, i) => `${execution.names[members[i]!]} has ${one!.parts[part!] ?? 'none'}`)
         .join('; ');
       if (text !== previous) unchanged.restart();
       previous = text;
@@ -93,7 +93,7 @@ export class ContentsReader {
     const expected = `the same ${inWords(part!)} on every member`;
     const kind = part === 'hash' ? kinds.hashes : findingKinds.diverged;
     const failure = { kind, symptom: `diverged:${subject}`, expected } as const;
-    throw new CaseFailure({ ...failure, actual: previous }, scene.lastPollMs, {
+    throw new CaseFailure({ ...failure, actual: previous }, execution.lastPollMs, {
       type: 'agreement',
     });
   }
@@ -111,7 +111,7 @@ export class ContentsReader {
       kind: await this.kindOfChange(before, after!, member, all),
       symptom: `changed:${part}`,
       expected: `${inWords(part)} as before: ${before.parts[part]}`,
-      actual: `${this.scene.names[member]} has ${after!.parts[part]}`,
+      actual: `${this.execution.names[member]} has ${after!.parts[part]}`,
     } as const;
     throw new CaseFailure(failure, sinceMs, { type: 'unchanged' });
   }
@@ -131,16 +131,16 @@ export class ContentsReader {
     if (!lacksWrite(after)) return kinds.changedByRestart;
     const problemOf = async () =>
       lacksWrite(await this.read(member)) === false ? undefined : 'lacking';
-    if (!(await this.scene.problemAfterWait(problemOf, CATCH_UP_MS))) return findingKinds.stale;
+    if (!(await this.execution.problemAfterWait(problemOf, CATCH_UP_MS))) return findingKinds.stale;
     const everywhere = await Promise.all(all.map((one) => this.read(one)));
     return everywhere.every(lacksWrite) ? findingKinds.lost : kinds.changedByRestart;
   }
 
   /** Returns the state of a member; undefined if one of the requests got no response. */
   async read(member: number): Promise<Contents | undefined> {
-    const { scene } = this;
+    const { execution } = this;
     const has = (...names: readonly FeatureName[]): boolean =>
-      !this.isKubernetes && scene.uses(...names, 'calls');
+      !this.isKubernetes && execution.uses(...names, 'calls');
     try {
       const keys = await this.keys(member);
       const parts = {
@@ -158,11 +158,11 @@ export class ContentsReader {
   }
 
   private async keys(member: number): Promise<Contents> {
-    const { scene } = this;
-    const { cluster, sender } = scene;
+    const { execution } = this;
+    const { cluster, sender } = execution;
     // Raw calls send their keys without the prefix of the case.
     const own = mapFields(this.allKeys, sender.namespace.toStore);
-    const reply = await scene.send(member, scene.uses('calls') ? rangeOfAllKeys : own);
+    const reply = await execution.send(member, execution.uses('calls') ? rangeOfAllKeys : own);
     if (reply.type === 'rejected') return { parts: {} };
     if (reply.type !== 'served') throw new NoContents();
     const leased = reply.value.kvs.filter(({ lease }) => lease !== undefined);
@@ -170,15 +170,15 @@ export class ContentsReader {
     const keys = { keys: textOfKeys(unleased), 'leased-keys': textOfKeys(leased) };
     if (this.isKubernetes) return { parts: keys, unleased };
     const count = op.range(backgroundKeys.key, { end: backgroundKeys.end, countOnly: true });
-    const others = scene.uses('data', 'load') && (await valueOf(scene.send(member, count)));
+    const others = execution.uses('data', 'load') && (await valueOf(execution.send(member, count)));
     // Two versions may hash the same data differently.
     const hasHash = cluster.capabilities.has('hash') && cluster.versions === undefined;
     const revision = BigInt(reply.revision);
     const hash =
-      hasHash && (await valueOf(scene.call(member, MaintenanceService.hashKv, { revision })));
+      hasHash && (await valueOf(execution.call(member, MaintenanceService.hashKv, { revision })));
     const at = reply.revision - PAST_REVISIONS;
     const past =
-      at > 1 && (await scene.send(member, op.range(own.key, { ...own.value, revision: at })));
+      at > 1 && (await execution.send(member, op.range(own.key, { ...own.value, revision: at })));
     const parts = {
       ...keys,
       revision: `revision ${reply.revision}`,
@@ -193,13 +193,13 @@ export class ContentsReader {
   }
 
   private async leases(member: number): Promise<Parts> {
-    const { scene } = this;
-    const list = await valueOf(scene.call(member, LeaseService.leaseLeases, {}));
+    const { execution } = this;
+    const list = await valueOf(execution.call(member, LeaseService.leaseLeases, {}));
     const lasting: string[] = [];
     const short: string[] = [];
     for (const { ID } of list?.leases.filter((one) => !isBulkLease(one.ID)) ?? []) {
       const lease = await valueOf(
-        scene.call(member, LeaseService.leaseTimeToLive, { ID, keys: true }),
+        execution.call(member, LeaseService.leaseTimeToLive, { ID, keys: true }),
       );
       const { grantedTTL = 0n, keys = [] } = lease ?? {};
       const texts = grantedTTL < LASTING_SECONDS ? short : lasting;
@@ -209,14 +209,20 @@ export class ContentsReader {
   }
 
   private async access(member: number): Promise<Parts> {
-    const { scene } = this;
+    const { execution } = this;
     const { authStatus, userList, userGet, roleList, roleGet } = AuthService;
-    const status = await valueOf(scene.call(member, authStatus, {}));
-    const { users = [] } = (await valueOf(scene.call(member, userList, {}))) ?? {};
-    const { roles = [] } = (await valueOf(scene.call(member, roleList, {}))) ?? {};
+    const status = await valueOf(execution.call(member, authStatus, {}));
+    const { users = [] } = (await valueOf(execution.call(member, userList, {}))) ?? {};
+    const { roles = [] } = (await valueOf(execution.call(member, roleList, {}))) ?? {};
     const entries = await Promise.all([
-      ...users.map(async (name) => [name, await valueOf(scene.call(member, userGet, { name }))]),
-      ...roles.map(async (role) => [role, await valueOf(scene.call(member, roleGet, { role }))]),
+      ...users.map(async (name) => [
+        name,
+        await valueOf(execution.call(member, userGet, { name })),
+      ]),
+      ...roles.map(async (role) => [
+        role,
+        await valueOf(execution.call(member, roleGet, { role })),
+      ]),
     ]);
     return {
       'users-and-roles': textOf(entries),
@@ -226,7 +232,7 @@ export class ContentsReader {
 
   private async alarms(member: number): Promise<Parts> {
     const { alarms = [] } =
-      (await valueOf(this.scene.call(member, MaintenanceService.alarm, allAlarms))) ?? {};
+      (await valueOf(this.execution.call(member, MaintenanceService.alarm, allAlarms))) ?? {};
     const listOf = (isOwn: boolean): string =>
       sortedList(
         'alarms',
@@ -236,7 +242,7 @@ export class ContentsReader {
   }
 
   private async membership(member: number): Promise<Parts> {
-    const list = await valueOf(memberListAt(this.scene, member));
+    const list = await valueOf(memberListAt(this.execution, member));
     const entries = list?.members.map(({ ID, peerURLs, isLearner }) =>
       textOf({ ID, peerURLs, isLearner }),
     );

@@ -35,7 +35,7 @@ import {
 } from '../format/plan';
 import { isEtcdRequest, type AlarmName } from '../format/requestShapes';
 import type { Symptom } from '../format/symptoms';
-import { errorsOfChanges, errorsOfGrounds, type RejectionGround } from './expectedErrors';
+import { errorsOfChanges, errorsOfCauses, type RejectionCause } from './expectedErrors';
 import { mayOverlap, symptomOfOverlap } from './overlaps';
 import type { Reply } from './reply';
 
@@ -71,11 +71,11 @@ export interface Call {
 }
 
 interface Rejection {
-  readonly ground: RejectionGround;
+  readonly cause: RejectionCause;
   readonly text: string;
   /** The messages of the API's errors that fit. */
   readonly errors: readonly string[];
-  /** The symptom of serving the request all the same. Default: that of the ground. */
+  /** The symptom of serving the request all the same. Default: that of the cause. */
   readonly symptom?: Symptom | undefined;
 }
 
@@ -85,7 +85,7 @@ export interface Outcome {
   readonly rejection?: Rejection;
   /** The response. Absent if it has no field that the model checks; see `responseFields.ts`. */
   readonly value?: object;
-  /** For a valid request that is rejected: its outcome at a store that ignores the ground. */
+  /** For a valid request that is rejected: its outcome at a store that ignores the cause. */
   readonly ifIgnored?: Outcome;
 }
 
@@ -111,8 +111,8 @@ export function outcomesOf(
   const isAlarmed = (alarm: AlarmName): boolean =>
     state.alarms.includes(alarm) && !/^(?:access|login|alarm|user|role)/.test(request.f);
   const isGrowth = request.f === 'leaseGrant' || hasNewValue(executed.state.kv, state.kv);
-  const grounds: readonly (readonly [
-    keyof typeof errorsOfGrounds,
+  const causes: readonly (readonly [
+    keyof typeof errorsOfCauses,
     isPossible: boolean,
     isCertain: boolean,
   ])[] = [
@@ -125,11 +125,11 @@ export function outcomesOf(
     ['duplicate', mayOverlap(request), overlap !== undefined],
     ['compacted', needsRevisionBefore(request, compactedMax), false],
   ];
-  const possible = grounds.filter(([, isPossible]) => isPossible);
+  const possible = causes.filter(([, isPossible]) => isPossible);
   const certain = possible.filter(([, , isCertain]) => isCertain);
   const rejections = possible.map(([name]): Outcome => {
     const symptom = name === 'duplicate' && certain.length === 1 ? overlap : undefined;
-    const rejection = { ...errorsOfGrounds[name], symptom };
+    const rejection = { ...errorsOfCauses[name], symptom };
     return { state, rejection, ...(executed.rejection === undefined && { ifIgnored: executed }) };
   });
   const kept = limits.mayKeepPast && executed.rejection ? withoutCompaction(state, request) : [];
@@ -223,7 +223,7 @@ function permissionOf(state: State, { request, user }: Call): PermissionDecision
 }
 
 function invalidIn(state: State, ...errors: readonly string[]): Outcome {
-  return { state, rejection: { ground: 'validity', text: errors[0]!, errors } };
+  return { state, rejection: { cause: 'validity', text: errors[0]!, errors } };
 }
 
 function execute(state: State, request: Request, reply?: Reply): Outcome {
@@ -263,7 +263,7 @@ function execute(state: State, request: Request, reply?: Reply): Outcome {
       const { name, password } = request.value;
       const isKnown = rules.rolesByUser.has(name) && state.passwords[name] === password;
       if (!rules.isEnabled) return invalidIn(state, 'etcdserver: authentication is not enabled');
-      return isKnown ? served() : { state, rejection: errorsOfGrounds.noLogin };
+      return isKnown ? served() : { state, rejection: errorsOfCauses.noLogin };
     }
     case 'userList':
       return named([...rules.rolesByUser.keys()]);

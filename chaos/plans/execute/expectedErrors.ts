@@ -4,17 +4,17 @@ import { etcdErrors } from '../../../src/etcd/client/etcdErrors';
 import type { AlarmName } from '../format/requestShapes';
 import type { Reply } from './reply';
 
-export type RejectionGround = 'permissions' | 'limits' | AlarmName | 'validity';
+export type RejectionCause = 'permissions' | 'limits' | AlarmName | 'validity';
 
 const ofApi = (text: string): string => `etcdserver: ${text}`;
-const rejection = (ground: RejectionGround, text: string, ...errors: readonly string[]) => {
-  return { ground, text, errors: errors.map(ofApi) };
+const rejection = (cause: RejectionCause, text: string, ...errors: readonly string[]) => {
+  return { cause, text, errors: errors.map(ofApi) };
 };
 
 const LARGE = 'request is too large';
 export const COMPACTED = 'mvcc: required revision has been compacted';
 
-export const errorsOfGrounds = {
+export const errorsOfCauses = {
   denied: rejection(
     'permissions',
     'permission denied',

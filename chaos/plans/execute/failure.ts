@@ -10,7 +10,7 @@ import { unmaskedTail } from '../../cluster/targets/logs/logFiles';
 import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
 import type { Symptom } from '../format/symptoms';
-import type { RejectionGround } from './expectedErrors';
+import type { RejectionCause } from './expectedErrors';
 import type { Reply } from './reply';
 
 export interface Failure {
@@ -28,7 +28,7 @@ export interface Failure {
   /** Whether the model cannot follow the store after it. Default false. */
   readonly leavesWrongState?: boolean;
   /** What should have made the store reject a request that it served. */
-  readonly ignored?: RejectionGround;
+  readonly ignored?: RejectionCause;
   readonly crash?: Crash;
   /** Tags for the finding, which distinguish defects with the same symptom. */
   readonly traits?: readonly string[];

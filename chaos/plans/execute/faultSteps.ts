@@ -21,7 +21,7 @@ import type { Members } from './members';
 import type { Membership } from './membership';
 import type { Model } from './model';
 import type { Requester } from './requester';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 import { alterMark, assertAlterationNoticed, MARK, MARKED_KEY } from './tampering';
 
 /** A member may write to its files a little after its response. */
@@ -45,10 +45,10 @@ export class FaultSteps {
   unsynced: Unsynced | undefined;
   readonly lost = new Set<string>();
   /** The state of a member just before a fault that the next step heals. */
-  private before: { readonly contents: Contents; readonly witness: number } | undefined;
+  private before: { readonly contents: Contents; readonly source: number } | undefined;
 
   constructor(
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     private readonly plan: Plan,
     private readonly parts: Parts,
   ) {}
@@ -58,9 +58,9 @@ export class FaultSteps {
     const { members, model, contents, requester, background } = this.parts;
     const targets = await this.targetsOf(step.member ?? 0);
     const isQuiet = isAlone && !step.isUnderLoad && !requester.hasLostWrite && !model.hasGaps;
-    const witness = targets.find((member) => members.serving.includes(member));
-    const isRestart = next.f === 'recover' && isQuiet && witness !== undefined;
-    const before = isRestart ? await contents.read(witness) : undefined;
+    const source = targets.find((member) => members.serving.includes(member));
+    const isRestart = next.f === 'recover' && isQuiet && source !== undefined;
+    const before = isRestart ? await contents.read(source) : undefined;
     const inject = async (): Promise<void> => {
       const states = await members.inject(step, targets);
       this.resolve(step, withState(step, states), states);
@@ -69,9 +69,9 @@ export class FaultSteps {
       model.beginGaps();
       await background.underLoad(members.serving, inject);
     } else await inject();
-    if ('direction' in step) await this.scene.sleep(DISTURBANCE_MS);
+    if ('direction' in step) await this.execution.sleep(DISTURBANCE_MS);
     if (next.f !== 'recover') await members.settle();
-    this.before = before && { contents: before, witness: witness! };
+    this.before = before && { contents: before, source: source! };
   }
 
   async recover(step: StepOf<'recover'>): Promise<void> {
@@ -94,7 +94,7 @@ export class FaultSteps {
     // The new leader has committed every entry that it will ever commit of its predecessors.
     if (isColdStart && !requester.contention.isActive) requester.hasLostWrite = false;
     if (before !== undefined)
-      await contents.assertUnchanged(before.contents, before.witness, members.serving);
+      await contents.assertUnchanged(before.contents, before.source, members.serving);
   }
 
   /** Runs the work of a step under its fault, if it has one. `usual` are that fault's targets. */
@@ -103,7 +103,7 @@ export class FaultSteps {
     usual: readonly number[],
     work: () => Promise<void>,
   ): Promise<void> {
-    const { scene } = this;
+    const { execution } = this;
     const { members } = this.parts;
     const { fault } = step;
     if (fault === undefined) return work();
@@ -113,9 +113,9 @@ export class FaultSteps {
     const isPresent = (member: number): boolean =>
       step.f === 'recover' || !members.faults.has(member);
     const disarm = await arm(
-      scene.cluster,
+      execution.cluster,
       fault,
-      chosen.filter(isPresent).map((one) => scene.names[one]!),
+      chosen.filter(isPresent).map((one) => execution.names[one]!),
       isAtMessage(fault) ? await this.namesByIds() : undefined,
     );
     const isOneWay = members.isDisturbed && step.f !== 'recover';
@@ -123,16 +123,16 @@ export class FaultSteps {
     const isCalm = !isAtMessage(fault) && !selectsCall(fault) && faultsAtCalls[fault.f].isCrash;
     members.isDisturbed ||= !isCalm;
     const working = work().then(() =>
-      scene.sleep(isAtMessage(fault) ? DISTURBANCE_MS : isCalm ? 0 : LINGER_MS),
+      execution.sleep(isAtMessage(fault) ? DISTURBANCE_MS : isCalm ? 0 : LINGER_MS),
     );
     await working.catch(() => undefined);
     const { text, states, crashed } = await disarm().finally(
       () => (members.isDisturbed = isOneWay),
     );
     await working;
-    if (text !== '') scene.lines.push(text);
+    if (text !== '') execution.lines.push(text);
     this.resolve(step, { ...step, fault: withState(fault, states) }, states);
-    await members.restart(crashed.map((name) => scene.names.indexOf(name)));
+    await members.restart(crashed.map((name) => execution.names.indexOf(name)));
     if (crashed.length > 0) await this.assertAgreement();
   }
 
@@ -144,12 +144,12 @@ export class FaultSteps {
 
   /** A damaged member may refuse to serve, but must not serve wrong keys. It is then replaced. */
   async damage({ kind, file, member: choice, seed = 0 }: StepOf<'damage'>): Promise<void> {
-    const { scene } = this;
+    const { execution } = this;
     const member = await this.victimOf(choice);
     if (member === undefined) return;
-    const name = scene.names[member]!;
+    const name = execution.names[member]!;
     const random = new Random(String(seed));
-    const directory = scene.cluster.dataDirectory!(name);
+    const directory = execution.cluster.dataDirectory!(name);
     const files = (await dataFiles(directory)).filter(
       (one) => maskedName(one) === (file ?? maskedName(one)),
     );
@@ -168,7 +168,7 @@ export class FaultSteps {
 
   /** Gives the store's corruption checks a cause, unless the member refuses its altered files. */
   async tamper({ member: choice }: StepOf<'tamper'>): Promise<void> {
-    const { scene } = this;
+    const { execution } = this;
     const { members, model, requester } = this.parts;
     const member = await this.victimOf(choice);
     if (member === undefined) return;
@@ -176,8 +176,8 @@ export class FaultSteps {
     if (put.type !== 'served') return;
     // A store may keep its latest changes only in its log, until it has a reason to write them.
     await requester.sendAlone({ step: { f: 'defragment' }, member });
-    await this.restartAfter(member, () => alterMark(scene, member));
-    await assertAlterationNoticed(scene, members, requester, member, model.options.limits);
+    await this.restartAfter(member, () => alterMark(execution, member));
+    await assertAlterationNoticed(execution, members, requester, member, model.options.limits);
     await this.replace(member);
   }
 
@@ -194,7 +194,7 @@ export class FaultSteps {
 
   /** Kills a member, and starts it once `damage` has said what it did to its files. */
   private async restartAfter(member: number, damage: () => Promise<string>): Promise<void> {
-    const { cluster, names, lines } = this.scene;
+    const { cluster, names, lines } = this.execution;
     const { members } = this.parts;
     const name = names[member]!;
     await members.appendEntry();
@@ -206,14 +206,14 @@ export class FaultSteps {
     lines.push(await damage(), `start ${name}`);
     cluster.transcript?.endAt('a damaged file');
     members.onInterruption([name]);
-    await this.scene.startDoubtful(name);
+    await this.execution.startDoubtful(name);
     await members.untilUpOrDown([member], REFUSAL_MS);
   }
 
   private async replace(member: number): Promise<void> {
-    const { scene } = this;
+    const { execution } = this;
     const { members, membership, requester } = this.parts;
-    await crashMember(scene.cluster, scene.names[member]!);
+    await crashMember(execution.cluster, execution.names[member]!);
     // The store may rightly have raised this alarm, and may do so until the member is gone.
     const step = { f: 'alarmDisarm', value: { alarm: 'CORRUPT' } } as const;
     const disarm = () => requester.sendAlone({ step, member: members.serving[0]! }, true);
@@ -225,7 +225,7 @@ export class FaultSteps {
   }
 
   private async assertNoDamageServed(member: number): Promise<void> {
-    const { scene } = this;
+    const { execution } = this;
     const { members, contents } = this.parts;
     const keysAt = async (one: number) => (await contents.read(one))?.parts.keys;
     const expected = await keysAt(members.serving[0]!);
@@ -234,17 +234,17 @@ export class FaultSteps {
     // A write without a response may have taken effect between the two reads.
     if (expected !== (await keysAt(members.serving[0]!))) return;
     const failure = { kind: kinds.servesDamage, symptom: 'damaged-data', expected } as const;
-    throw new CaseFailure({ ...failure, actual: `${scene.names[member]} has ${actual}` });
+    throw new CaseFailure({ ...failure, actual: `${execution.names[member]} has ${actual}` });
   }
 
   /** Only root may ask a member for its id, if authentication is on. */
   private async namesByIds(): Promise<ReadonlyMap<bigint, string>> {
-    const { scene } = this;
+    const { execution } = this;
     const names = new Map<bigint, string>();
-    for (const [member, { name, state }] of scene.cluster.members().entries()) {
+    for (const [member, { name, state }] of execution.cluster.members().entries()) {
       const status =
         state === 'running' &&
-        (await scene.ask(member, (options) => scene.sender.client.status(options)));
+        (await execution.ask(member, (options) => execution.sender.client.status(options)));
       if (status && status.type === 'served') names.set(status.value.header?.memberId ?? 0n, name);
     }
     return names;

@@ -3,7 +3,7 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { op, type RequestOf } from '../../../src/history';
 import type { Addressed, RequestStep } from '../format/plan';
 import type { Members } from './members';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 
 const PAST_READS = 4;
 
@@ -11,7 +11,7 @@ export const isLeaseId = (name: string): boolean => /^-?\d+$/.test(name);
 
 /** `created` has the names of the case's users, and the ids of its leases. */
 export function finalReads(
-  { used, cluster, sender }: Scene,
+  { used, cluster, sender }: Execution,
   { serving, recovered }: Members,
   allKeys: RequestOf<'range'>,
   created: ReadonlySet<string>,

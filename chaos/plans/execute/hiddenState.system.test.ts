@@ -9,16 +9,16 @@ import { soloClusters } from '../../suites/searches/requests/testing/soloCluster
 import type { MakeCluster } from '../../stage';
 import { clusterWithDefect } from '../../suites/fixed/testing/plants';
 import type { Plan } from '../format/plan';
-import { Ground } from './ground';
+import { Executor } from './executor';
 
 jest.setTimeout(600_000);
 
 const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-hidden-'));
 afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
 
-function groundOf(makeCluster: MakeCluster) {
+function executorOf(makeCluster: MakeCluster) {
   const directory = mkdtempSync(join(SCRATCH, 'run-'));
-  return new Ground({
+  return new Executor({
     makeCluster,
     directory,
     isKubernetes: false,
@@ -30,14 +30,14 @@ function groundOf(makeCluster: MakeCluster) {
 async function outcomeOf(plan: Plan, code: string) {
   const first = `const command = given[0].command ?? given[0]; ${code}`;
   const defect = { module: 'kv/stateMachine', className: 'StateMachine', method: 'apply', first };
-  const ground = groundOf((directory) =>
+  const executor = executorOf((directory) =>
     Promise.resolve(
       clusterWithDefect(defect, directory, plan.cluster.members, {
         directory: join(directory, 'cluster'),
       }),
     ),
   );
-  const { failure, doubt } = await ground.run(plan, { isKnown: () => false });
+  const { failure, doubt } = await executor.run(plan, { isKnown: () => false });
   return failure?.symptom ?? doubt ?? 'passed';
 }
 
@@ -84,10 +84,10 @@ it.each([
   [{ catchUpMs: 1_200 }, false],
   [{ losesDataOnRestart: true }, true],
 ])('whether a restarted member with %j lacks writes is %s', async (defects, isMissing) => {
-  const ground = groundOf(soloClusters(defects));
+  const executor = executorOf(soloClusters(defects));
   // The wait keeps the runner from comparing the member with its state before the kill.
   const steps = [op.put('a', '1'), { f: 'kill' }, { f: 'wait', ms: 0 }, { f: 'recover' }] as const;
-  const { failure } = await ground.run(
+  const { failure } = await executor.run(
     { cluster: { members: 1 }, steps },
     { isKnown: () => false, lastPhase: 'checks' },
   );

@@ -18,7 +18,7 @@ import {
   type ResponseOf,
   type RpcName,
 } from './responseFields';
-import { REQUEST_MS, type Scene } from './scene';
+import { REQUEST_MS, type Execution } from './execution';
 import { allAlarms } from './sender';
 import { wrongFieldsOf } from './wireAudit';
 
@@ -42,7 +42,7 @@ export class Inspection {
   private refusals: Failure[] = [];
 
   constructor(
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     private readonly members: Members,
     private readonly model: Model,
     private readonly isKnown: (failure: Failure) => boolean,
@@ -50,12 +50,12 @@ export class Inspection {
 
   /** A change may still be spreading, so a failure counts only if it lasts. */
   async run(): Promise<void> {
-    const { scene } = this;
+    const { execution } = this;
     const seen = new Map<string, boolean>();
     let failure: Failure | undefined;
-    scene.lines.push('ask each member for its status, its hashes and its health');
+    execution.lines.push('ask each member for its status, its hashes and its health');
     await this.members.settle();
-    await scene.problemAfterWait(async () => {
+    await execution.problemAfterWait(async () => {
       this.refusals = [];
       const found = [...(await this.ofServing()), ...(await this.ofCutOff()), ...this.refusals];
       // The triage gets the known ones too, although they are not given the time to pass.
@@ -63,17 +63,17 @@ export class Inspection {
       for (const one of all) if (!seen.has(one.symptom)) seen.set(one.symptom, this.isKnown(one));
       failure = all.find(({ symptom }) => !seen.get(symptom));
       return failure?.actual;
-    }, scene.patienceMs / 5);
+    }, execution.patienceMs / 5);
     if (failure !== undefined) throw new CaseFailure(failure);
   }
 
   private async ofServing(): Promise<readonly Failure[]> {
-    const { scene, members, model } = this;
+    const { execution, members, model } = this;
     const { serving } = members;
     if (serving.length === 0) return [];
     const learners = members.withRole('learner').filter((one) => !members.faults.has(one));
     const asked = [...serving, ...learners];
-    const read = await scene.send(serving[0]!, op.range(scene.sender.client.healthKey));
+    const read = await execution.send(serving[0]!, op.range(execution.sender.client.healthKey));
     const statuses = await Promise.all(asked.map((one) => this.ask(one, 'status', {})));
     const { alarms } = (await this.ask(serving[0]!, 'alarm', allAlarms)) ?? {};
     if (alarms === undefined || statuses.slice(0, serving.length).includes(undefined)) return [];
@@ -81,17 +81,19 @@ export class Inspection {
     const { limits } = model.options;
     const { compacted = -Infinity } = (others.length === 0 && state?.kv) || {};
     // The store may go on compacting during the inspection.
-    const unknownMax = model.compactedMax(performance.now() + scene.patienceMs);
+    const unknownMax = model.compactedMax(performance.now() + execution.patienceMs);
     const isKnown = compacted >= Math.max(unknownMax, model.adoptedAt || -1);
     const voterIds = statuses.slice(0, serving.length).map((one) => one!.header?.memberId ?? 0n);
     const facts = {
-      voterIds: scene.cluster.capabilities.has('leader') ? voterIds : undefined,
+      voterIds: execution.cluster.capabilities.has('leader') ? voterIds : undefined,
       leader: statuses[0]!.leader,
       alarmCount: alarms.length,
       revision: read.type === 'served' ? BigInt(read.revision) : statuses[0]!.header!.revision,
       hasKeys: state && model.states.every(({ kv }) => kv.current.length > 0),
       isAuthEnabled: others.length === 0 ? state?.rules.isEnabled : undefined,
-      compacted: isKnown ? BigInt(scene.sender.namespace.toStore.revision!(compacted)) : undefined,
+      compacted: isKnown
+        ? BigInt(execution.sender.namespace.toStore.revision!(compacted))
+        : undefined,
       limits,
     };
     const failures = asked.map(async (member, i) => {
@@ -107,7 +109,7 @@ export class Inspection {
           ];
       return [...ofStatus, ...ofVoter].map((one) => ({
         ...one,
-        actual: `${scene.names[member]}: ${one.actual}`,
+        actual: `${execution.names[member]}: ${one.actual}`,
       }));
     });
     const all = (await Promise.all(failures)).flat();
@@ -124,7 +126,7 @@ export class Inspection {
     };
     await checked('memberList', { linearizable: false });
     await checked('authStatus', {});
-    const { capabilities, versions } = this.scene.cluster;
+    const { capabilities, versions } = this.execution.cluster;
     // Two versions may hash the same data differently.
     if (!capabilities.has('hash') || versions !== undefined) return failures;
     const { compactRevision: first = calm.revision } =
@@ -134,7 +136,7 @@ export class Inspection {
       this.lastRevision,
     ]);
     // A store need not have any revision before the one that it started with.
-    const start = this.scene.sender.namespace.toStore.revision!(1);
+    const start = this.execution.sender.namespace.toStore.revision!(1);
     for (const revision of [...revisions].filter((one) => one > first && one >= start)) {
       const response = await checked('hashKv', { revision });
       if (response) failures.push(...this.ofHash(member, response, revision));
@@ -151,7 +153,7 @@ export class Inspection {
     const from = `revisions ${compactRevision} to `;
     const span = `${from}${revision}`;
     const actual = `the hash of ${span} is ${hash}`;
-    const earlier = this.hashes.get(span) ?? { hash, member: this.scene.names[member]! };
+    const earlier = this.hashes.get(span) ?? { hash, member: this.execution.names[member]! };
     this.hashes.set(span, earlier);
     if (earlier.hash !== hash) {
       const expected = `${earlier.hash}, as ${earlier.member} has said`;
@@ -206,9 +208,9 @@ export class Inspection {
   }
 
   private async ofCutOff(): Promise<readonly Failure[]> {
-    const { scene, members } = this;
+    const { execution, members } = this;
     const voters = members.withRole('voter');
-    if (members.isDisturbed || voters.length < 2 || !scene.cluster.capabilities.has('leader'))
+    if (members.isDisturbed || voters.length < 2 || !execution.cluster.capabilities.has('leader'))
       return [];
     const isCutOff = (member: number): boolean => {
       const fault = members.faults.get(member);
@@ -218,7 +220,7 @@ export class Inspection {
       ['/health', '/readyz'].map(async (path) => {
         const response = await this.get(member, path, DOUBTFUL_MS);
         return response?.status === 200
-          ? [wrongHealth(path, response, `at ${scene.names[member]}, without a quorum`)]
+          ? [wrongHealth(path, response, `at ${execution.names[member]}, without a quorum`)]
           : [];
       }),
     );
@@ -227,13 +229,13 @@ export class Inspection {
   }
 
   private async ofRequiredLeader(member: number): Promise<readonly Failure[]> {
-    const { scene } = this;
-    const { client } = scene.sender;
+    const { execution } = this;
+    const { client } = execution.sender;
     const options = { endpoint: member, timeoutMs: DOUBTFUL_MS, requireLeader: true };
     const read = await client.range({ key: client.healthKey, serializable: true }, options);
     if (read.type !== 'ok') return [];
     const failureTitle = 'A member without a quorum served a request that required a leader';
-    const actual = `${scene.names[member]} serves a serializable read with "hasleader"`;
+    const actual = `${execution.names[member]} serves a serializable read with "hasleader"`;
     const kind = { ...kinds.silentSafeguard, failureTitle };
     return [{ kind, symptom: 'safeguard:required leader', actual, expected: 'rejected' }];
   }
@@ -244,7 +246,7 @@ export class Inspection {
     request: RequestOf<R>,
   ): Promise<ResponseOf<R> | undefined> {
     const method = rpcDefinitions[rpc] as Method<RequestOf<R>, { header: undefined }>;
-    const reply = await this.scene.call(member, method, request);
+    const reply = await this.execution.call(member, method, request);
     if (reply.type === 'served') return reply.value as ResponseOf<R>;
     // A corrupt store may refuse anything, and one that compacts by itself may have just done so.
     const { reason } = reasonIn(reply.error);
@@ -253,7 +255,7 @@ export class Inspection {
       (reply.type === 'rejected' && reply.code === 'dataLoss') ||
       (reason === 'compacted' && this.model.compactedMax(performance.now()) > 1);
     if (isExcused || !this.members.serving.includes(member)) return undefined;
-    const actual = `${this.scene.names[member]}: ${rpc} fails (${reply.error})`;
+    const actual = `${this.execution.names[member]}: ${rpc} fails (${reply.error})`;
     const symptom = `safeguard:no ${rpc}` as const;
     const isOfPast = reason === 'compacted' && 'revision' in request && request.revision !== 0n;
     this.refusals.push({ ...(isOfPast ? contradictedCompaction : noResponse), symptom, actual });
@@ -266,7 +268,7 @@ export class Inspection {
     path: string,
     timeoutMs: number,
   ): Promise<HttpResponse | undefined> {
-    const { cluster } = this.scene;
+    const { cluster } = this.execution;
     const { tls, latency } = cluster.access;
     const url = urlAt(path, cluster.members()[member]!.clientUrl, tls);
     // A slow member's claim of health must arrive too.

@@ -2,17 +2,17 @@
 import { op, type RangeOutput } from '../../../src/history';
 import { Undecided } from '../../stage';
 import { kinds } from '../format/kinds';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 
 export async function waitForKey(
-  scene: Scene,
+  execution: Execution,
   member: number,
   { key, isGone }: { readonly key: string; readonly isGone: boolean },
   extraMs: number,
 ): Promise<void> {
-  scene.lines.push(`wait until "${key}" ${isGone ? 'is gone' : 'exists'}`);
+  execution.lines.push(`wait until "${key}" ${isGone ? 'is gone' : 'exists'}`);
   const problemOf = async (): Promise<string | undefined> => {
-    const reply = await scene.sendPlanned(member, op.range(key), scene.patienceMs);
+    const reply = await execution.sendPlanned(member, op.range(key), execution.patienceMs);
     if (reply.type !== 'served') throw new Undecided(reply.error);
     const exists = (reply.value as RangeOutput).kvs.length > 0;
     return exists === isGone ? `"${key}" ${exists ? 'still exists' : 'is missing'}` : undefined;
@@ -22,7 +22,8 @@ export async function waitForKey(
     symptom: 'lingering-key',
     expected: 'no such key',
   } as const;
-  const limitMs = scene.patienceMs / 4 + extraMs;
-  if (isGone) await scene.expect(failure, problemOf, limitMs, { type: 'response', message: {} });
-  else await scene.waitFor(problemOf);
+  const limitMs = execution.patienceMs / 4 + extraMs;
+  if (isGone)
+    await execution.expect(failure, problemOf, limitMs, { type: 'response', message: {} });
+  else await execution.waitFor(problemOf);
 }

@@ -14,7 +14,7 @@ import { kinds } from '../format/kinds';
 import type { FaultName, MemberChoice } from '../format/plan';
 import type { Role } from '../format/symptoms';
 import { CaseFailure, failureOfPanic } from './failure';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 
 /** A write that changes nothing, but adds an entry to the log of any store. */
 const emptyWrite = update(`${ROOT}absent/a`, 1, '1');
@@ -47,21 +47,21 @@ export class Members {
 
   /** `onInterruption` learns of the members that are about to stop or start. */
   constructor(
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     readonly onInterruption: (names: readonly string[]) => void = () => undefined,
   ) {
-    this.roles = scene.names.map(() => 'voter');
+    this.roles = execution.names.map(() => 'voter');
   }
 
   /** Numbers the members from the leader on, so that a plan means the same in every run. */
   async begin(keepsOrder = false): Promise<void> {
     await this.settle();
     if (keepsOrder) return;
-    const { capabilities, part } = this.scene.cluster;
+    const { capabilities, part } = this.execution.cluster;
     // The endpoints of a live cluster may be proxies, or only some of its members.
     if (this.roles.length === 1 || !capabilities.has('leader') || part !== undefined) return;
     this.firstLeader = await this.leader();
-    this.scene.lines.push(`${this.scene.names[this.firstLeader]} leads`);
+    this.execution.lines.push(`${this.execution.names[this.firstLeader]} leads`);
   }
 
   withRole(...roles: readonly Role[]): readonly number[] {
@@ -73,7 +73,7 @@ export class Members {
     if (this.isDisturbed) return [];
     const voters = this.withRole('voter');
     const healthy = voters.filter((member) => !this.faults.has(member));
-    const needsQuorum = this.scene.cluster.capabilities.has('leader');
+    const needsQuorum = this.execution.cluster.capabilities.has('leader');
     return needsQuorum && 2 * healthy.length <= voters.length ? [] : healthy;
   }
 
@@ -81,7 +81,7 @@ export class Members {
   async chosen(choice: MemberChoice = 0): Promise<number> {
     if (typeof choice === 'number') return (this.firstLeader + choice) % this.roles.length;
     if (choice === 'recovered') return [...this.recovered].at(-1) ?? this.firstLeader;
-    const canAsk = this.serving.length > 1 && this.scene.cluster.capabilities.has('leader');
+    const canAsk = this.serving.length > 1 && this.execution.cluster.capabilities.has('leader');
     return canAsk ? this.leader() : (this.serving[0] ?? this.firstLeader);
   }
 
@@ -93,16 +93,16 @@ export class Members {
 
   /** Waits until each serving member has applied all that was committed before. */
   async settle(): Promise<void> {
-    const { scene } = this;
-    scene.assertAlive();
-    const silence = await scene.firstSilent(this.serving, scene.patienceMs);
+    const { execution } = this;
+    execution.assertAlive();
+    const silence = await execution.firstSilent(this.serving, execution.patienceMs);
     if (silence === undefined) return;
     const { member, reply, sentMs } = silence;
-    const problem = `${scene.names[member]} has a quorum, but serves no read (${reply.error})`;
+    const problem = `${execution.names[member]} has a quorum, but serves no read (${reply.error})`;
     const failure = {
       ...('isTokenRejected' in reply ? noToken : noReads),
       expected: 'a response',
-      actual: `${problem}, after ${scene.patienceMs / 1_000} s`,
+      actual: `${problem}, after ${execution.patienceMs / 1_000} s`,
     };
     throw new CaseFailure({ ...failure, needsRepeat: true, isTimeout: true }, sentMs);
   }
@@ -110,14 +110,14 @@ export class Members {
   /** Waits a while until each of these members serves a read, or is down. */
   async untilUpOrDown(
     members: readonly number[],
-    limitMs = this.scene.patienceMs / 4,
+    limitMs = this.execution.patienceMs / 4,
   ): Promise<void> {
-    await this.scene.firstSilent(members, limitMs, (member) => this.isDown(member));
+    await this.execution.firstSilent(members, limitMs, (member) => this.isDown(member));
   }
 
   /** Injects a lasting fault into those targets that have none. Returns the crash states. */
   async inject(fault: LastingFault, targets: readonly number[]): Promise<readonly BuiltState[]> {
-    const { cluster, names, lines } = this.scene;
+    const { cluster, names, lines } = this.execution;
     const unharmed = targets.filter((member) => !this.faults.has(member));
     if (unharmed.length === 0) return [];
     const victims = unharmed.map((member) => names[member]!);
@@ -128,14 +128,14 @@ export class Members {
     if (fault.f === 'stop') return this.stop(unharmed).then(() => []);
     // A member that has crashed meanwhile explains any error.
     const { text, states } = await injectLasting(cluster, fault, victims).finally(() =>
-      this.scene.assertAlive(),
+      this.execution.assertAlive(),
     );
     lines[line] = text;
     return states;
   }
 
   private async stop(members: readonly number[]): Promise<void> {
-    const { cluster, names, signal } = this.scene;
+    const { cluster, names, signal } = this.execution;
     // A member may have exited earlier as its plan allows, for example on a damaged file.
     const logs = members.map((member) => {
       const name = names[member]!;
@@ -163,7 +163,7 @@ export class Members {
 
   /** Heals all faults, and waits until the members serve. */
   async recover({ snapshot, around = (heal) => heal() }: Recovery = {}): Promise<void> {
-    const { cluster, names, lines, used } = this.scene;
+    const { cluster, names, lines, used } = this.execution;
     const absent = [...this.faults.keys()];
     if (absent.length === 0) return around(() => Promise.resolve());
     const installs = () => absent.map((one) => snapshotsInstalled(cluster, names[one]!));
@@ -185,7 +185,7 @@ export class Members {
   }
 
   private async heal(absent: readonly number[], needsSnapshot: boolean): Promise<void> {
-    const { cluster } = this.scene;
+    const { cluster } = this.execution;
     if (absent.some((member) => this.healingOf(member) === 'mendLinks')) await cluster.mendAll();
     const healings: Record<Healing, (name: string) => unknown> = {
       start: (name) => cluster.start(name),
@@ -201,7 +201,7 @@ export class Members {
 
   /** Starts members that a fault of a step has crashed. */
   async restart(crashed: readonly number[]): Promise<void> {
-    const { cluster, lines } = this.scene;
+    const { cluster, lines } = this.execution;
     if (crashed.length > 0) lines.push(`restart ${this.list(crashed)}`);
     await this.forEach(crashed, (name) => cluster.start(name));
     for (const member of crashed) {
@@ -219,7 +219,7 @@ export class Members {
   }
 
   isDown(member: number): boolean {
-    return this.scene.cluster.members()[member]!.state === 'down';
+    return this.execution.cluster.members()[member]!.state === 'down';
   }
 
   /** Returns the number by which a plan means this member. */
@@ -228,7 +228,7 @@ export class Members {
   }
 
   async upgrade(member: number): Promise<void> {
-    const { cluster, names, lines } = this.scene;
+    const { cluster, names, lines } = this.execution;
     const { versions } = cluster;
     if (versions === undefined) throw new Undecided('an upgrade needs a target with two versions');
     await this.recover();
@@ -245,34 +245,36 @@ export class Members {
 
   /** Makes a serving member the leader. */
   async lead(member: number): Promise<void> {
-    const { scene } = this;
-    const { client } = scene.sender;
+    const { execution } = this;
+    const { client } = execution.sender;
     if (!this.serving.includes(member) || (await this.leader()) === member) return;
-    scene.lines.push(`leadership is moved to ${scene.names[member]}`);
+    execution.lines.push(`leadership is moved to ${execution.names[member]}`);
     const failure = {
       kind: kinds.broken,
       symptom: 'no-transfer',
       expected: 'a new leader',
     } as const;
-    await scene.expect(failure, async () => {
-      const status = await scene.ask(member, (options) => client.status(options));
+    await execution.expect(failure, async () => {
+      const status = await execution.ask(member, (options) => client.status(options));
       const leader = await this.leader();
       if (leader === member) return undefined;
       if (status.type !== 'served') return status.error;
       const id = status.value.header?.memberId ?? 0n;
-      const reply = await scene.ask(leader, (options) => client.moveLeader(id, options));
+      const reply = await execution.ask(leader, (options) => client.moveLeader(id, options));
       return reply.type === 'served' ? undefined : `MoveLeader fails (${reply.error})`;
     });
     await this.settle();
   }
 
   async leader(): Promise<number> {
-    const { scene } = this;
+    const { execution } = this;
     let leader = -1;
-    await scene.waitFor(async () => {
+    await execution.waitFor(async () => {
       const claims = await Promise.all(
         this.serving.map(async (member) => {
-          const reply = await scene.ask(member, (options) => scene.sender.client.status(options));
+          const reply = await execution.ask(member, (options) =>
+            execution.sender.client.status(options),
+          );
           const leads =
             reply.type === 'served' && reply.value.leader === reply.value.header?.memberId;
           return leads ? [member] : [];
@@ -285,13 +287,13 @@ export class Members {
   }
 
   async appendEntry(): Promise<void> {
-    await this.scene.send(this.serving[0]!, emptyWrite);
+    await this.execution.send(this.serving[0]!, emptyWrite);
   }
 
   /** Makes the serving members take a snapshot, and forget the entries before it. */
   private async dropLog(hasShortLog: boolean): Promise<void> {
-    const { scene, serving } = this;
-    const { cluster, lines } = scene;
+    const { execution, serving } = this;
+    const { cluster, lines } = execution;
     lines.push(`${SNAPSHOT_ENTRIES} transactions that change nothing`);
     // Members take a snapshot only between two batches of entries.
     for (let i = 0; i < SNAPSHOT_ENTRIES; i += 4)
@@ -299,7 +301,7 @@ export class Members {
     if (hasShortLog) return;
     lines.push(`kill and restart ${this.list(serving)}, so that the log begins at the snapshot`);
     await this.settle();
-    scene.assertAlive();
+    execution.assertAlive();
     await this.forEach(serving, (name) => cluster.kill(name));
     await this.forEach(serving, (name) => cluster.start(name));
     await this.settle();
@@ -310,14 +312,14 @@ export class Members {
     members: readonly number[],
     act: (name: string, member: number) => unknown,
   ): Promise<void> {
-    this.onInterruption(members.map((member) => this.scene.names[member]!));
-    const acts = members.map(async (member) => await act(this.scene.names[member]!, member));
+    this.onInterruption(members.map((member) => this.execution.names[member]!));
+    const acts = members.map(async (member) => await act(this.execution.names[member]!, member));
     const failure = (await Promise.allSettled(acts)).find((one) => one.status === 'rejected');
-    this.scene.assertAlive();
+    this.execution.assertAlive();
     if (failure !== undefined) throw failure.reason;
   }
 
   private list(members: readonly number[]): string {
-    return listed(members.map((member) => this.scene.names[member]!).sort());
+    return listed(members.map((member) => this.execution.names[member]!).sort());
   }
 }

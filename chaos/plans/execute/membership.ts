@@ -8,7 +8,7 @@ import type { Role } from '../format/symptoms';
 import { CaseFailure } from './failure';
 import { memberListAt } from './memberList';
 import type { Members } from './members';
-import { REQUEST_MS, type Scene } from './scene';
+import { REQUEST_MS, type Execution } from './execution';
 import type { Reply } from './reply';
 import { promoteUnstarted } from './unsafeChanges';
 
@@ -22,7 +22,7 @@ export class Membership {
   private atFollower = false;
 
   constructor(
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     private readonly members: Members,
   ) {}
 
@@ -44,16 +44,16 @@ export class Membership {
   }
 
   async promote(member: number): Promise<void> {
-    await this.apply(member, 'voter', `promote ${this.scene.names[member]}`, (asked, ID) =>
-      this.scene.call(asked, ClusterService.memberPromote, { ID }),
+    await this.apply(member, 'voter', `promote ${this.execution.names[member]}`, (asked, ID) =>
+      this.execution.call(asked, ClusterService.memberPromote, { ID }),
     );
     await this.members.settle();
   }
 
   private async remove(member: number): Promise<void> {
-    const { members, scene } = this;
-    const { cluster } = scene;
-    const name = scene.names[member]!;
+    const { members, execution } = this;
+    const { cluster } = execution;
+    const name = execution.names[member]!;
     const others = members.withRole('voter').filter((other) => other !== member);
     if (members.roles[member] === 'removed' || others.length === 0) return;
     // A member that is away learns of the change later, if the others have a quorum without it.
@@ -63,7 +63,7 @@ export class Membership {
     // A member exits when it learns that it was removed.
     cluster.allowExit(name);
     await this.apply(member, 'removed', `remove ${name}`, (asked, ID) =>
-      scene.call(asked, ClusterService.memberRemove, { ID }),
+      execution.call(asked, ClusterService.memberRemove, { ID }),
     );
     if (members.healingOf(member) === 'mendLinks') await cluster.mendAll();
     members.faults.delete(member);
@@ -79,19 +79,22 @@ export class Membership {
   }
 
   private async add(member: number, isLearner: boolean): Promise<void> {
-    const { members, scene } = this;
-    const { cluster, names, sender } = scene;
+    const { members, execution } = this;
+    const { cluster, names, sender } = execution;
     const name = names[member]!;
     const text = `add ${name} as a ${isLearner ? 'learner' : 'voter'}, without data`;
     await this.apply(member, isLearner ? 'learner' : 'voter', text, (asked) =>
-      scene.call(asked, ClusterService.memberAdd, { peerURLs: [cluster.peerUrl(name)], isLearner }),
+      execution.call(asked, ClusterService.memberAdd, {
+        peerURLs: [cluster.peerUrl(name)],
+        isLearner,
+      }),
     );
     const peers = members.withRole('voter', 'learner').map((one) => names[one]!);
-    if (isLearner && scene.uses('unsafeChanges'))
-      await promoteUnstarted(scene, (await this.askedAbout(member))[0]!, member);
+    if (isLearner && execution.uses('unsafeChanges'))
+      await promoteUnstarted(execution, (await this.askedAbout(member))[0]!, member);
     await cluster.wipe(name);
     members.onInterruption([name]);
-    scene.audit?.forgetIds();
+    execution.audit?.forgetIds();
     await cluster.startAnew(name, peers.map((peer) => `${peer}=${cluster.peerUrl(peer)}`).join());
     members.markRecovered(member);
     members.rebuilt = member;
@@ -101,7 +104,7 @@ export class Membership {
       symptom: 'no-joining',
       expected: 'a response',
     } as const;
-    await scene.expect(failure, async () => {
+    await execution.expect(failure, async () => {
       const outcome = await sender.client.status({ endpoint: member, timeoutMs: REQUEST_MS });
       return hasResponse(outcome) ? undefined : `${name} does not respond after it was added`;
     });
@@ -110,13 +113,13 @@ export class Membership {
 
   /** Sets the peer URL that the member already has, which must change nothing. */
   private async update(member: number): Promise<void> {
-    const { scene, members } = this;
-    const name = scene.names[member]!;
+    const { execution, members } = this;
+    const name = execution.names[member]!;
     const [asked = member] = await this.askedAbout(member);
     const entry = (await this.listAt(asked))?.find(this.isEntryOf(member));
-    const request = { ID: entry?.ID ?? 0n, peerURLs: [scene.cluster.peerUrl(name)] };
-    const reply = await scene.call(asked, ClusterService.memberUpdate, request);
-    scene.lines.push(
+    const request = { ID: entry?.ID ?? 0n, peerURLs: [execution.cluster.peerUrl(name)] };
+    const reply = await execution.call(asked, ClusterService.memberUpdate, request);
+    execution.lines.push(
       `update the peer URL of ${name} to the same one -> ${'error' in reply ? reply.error : 'ok'}`,
     );
     await members.settle();
@@ -125,8 +128,8 @@ export class Membership {
 
   /** Checks that the serving members, except for one that has not started, list the right roles. */
   async expectRoles(except?: number): Promise<void> {
-    const { scene, members } = this;
-    const expected = members.roles.map((role, i) => `${scene.names[i]}: ${role}`).join(', ');
+    const { execution, members } = this;
+    const expected = members.roles.map((role, i) => `${execution.names[i]}: ${role}`).join(', ');
     const failure = { kind: kinds.members, symptom: 'wrong-members', expected } as const;
     const problemOf = async (): Promise<string | undefined> => {
       const asked = members
@@ -134,20 +137,20 @@ export class Membership {
         .filter((one) => one !== except && !members.faults.has(one));
       for (const member of asked) {
         const list = await this.listAt(member);
-        const roles = scene.names.map((name, i) => `${name}: ${this.roleIn(list ?? [], i)}`);
+        const roles = execution.names.map((name, i) => `${name}: ${this.roleIn(list ?? [], i)}`);
         // A new voter that has not started may leave the others without a quorum to log in with.
         if (list !== undefined && roles.join(', ') !== expected)
-          return `${scene.names[member]} lists ${roles.join(', ')}`;
+          return `${execution.names[member]} lists ${roles.join(', ')}`;
       }
       return undefined;
     };
     const entries = members.withRole('voter', 'learner').map((one) => {
-      const peerURLs = [scene.cluster.peerUrl(scene.names[one]!)];
+      const peerURLs = [execution.cluster.peerUrl(execution.names[one]!)];
       return { peerURLs, isLearner: members.roles[one] === 'learner' };
     });
     const correct = { type: 'response', message: { members: entries } } as const;
     // A member only has to apply one entry for this.
-    await scene.expect(failure, problemOf, scene.patienceMs / 4, correct);
+    await execution.expect(failure, problemOf, execution.patienceMs / 4, correct);
   }
 
   /** Returns the members that can be asked to change this one, the step's choice first. */
@@ -159,9 +162,9 @@ export class Membership {
   }
 
   private async apply(member: number, role: Role, text: string, change: Change): Promise<void> {
-    const { scene, members } = this;
+    const { execution, members } = this;
     const [first, ...others] = await this.askedAbout(member);
-    scene.lines.push(`${scene.names[first!]}: ${text}`);
+    execution.lines.push(`${execution.names[first!]}: ${text}`);
     const problemAt = async (asked: number): Promise<string | undefined> => {
       const list = await this.listAt(asked);
       if (list === undefined) return 'there is no member list';
@@ -169,7 +172,7 @@ export class Membership {
       const reply = await change(asked, list.find(this.isEntryOf(member))?.ID ?? 0n);
       return reply.type === 'served' ? undefined : reply.error;
     };
-    const problem = await scene.problemAfterWait(() => problemAt(first!));
+    const problem = await execution.problemAfterWait(() => problemAt(first!));
     if (problem === undefined) {
       members.roles[member] = role;
       return this.expectRoles(member);
@@ -194,14 +197,14 @@ export class Membership {
       kind: kinds.uneven,
       symptom: `uneven-change:from-${members.roles[member]!}-to-${role}`,
       expected: 'the same decision at both members',
-      actual: `${scene.names[first!]} kept failing (${problem}); ${scene.names[other]}: served`,
+      actual: `${execution.names[first!]} kept failing (${problem}); ${execution.names[other]}: served`,
       needsRepeat: true,
       isTimeout: true,
     });
   }
 
   private async listAt(member: number): Promise<readonly Member[] | undefined> {
-    const reply = await memberListAt(this.scene, member);
+    const reply = await memberListAt(this.execution, member);
     return reply.type === 'served' ? reply.value.members : undefined;
   }
 
@@ -212,7 +215,7 @@ export class Membership {
   }
 
   private isEntryOf(member: number): (entry: Member) => boolean {
-    const url = this.scene.cluster.peerUrl(this.scene.names[member]!);
+    const url = this.execution.cluster.peerUrl(this.execution.names[member]!);
     return ({ peerURLs }) => peerURLs.includes(url);
   }
 }

@@ -20,7 +20,7 @@ import { CaseFailure, type Failure } from './failure';
 import type { Members } from './members';
 import type { Model } from './model';
 import { describeReply, objectOf } from './responses';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 import { comeback } from '../format/kinds';
 
 /** How long a member may take to catch up. */
@@ -28,7 +28,7 @@ export const CATCH_UP_MS = 2_000;
 
 /** Ends the case if a fault has taken the store back to one of its earlier states. */
 export async function assertNoWriteMissing(
-  scene: Scene,
+  execution: Execution,
   members: Members,
   model: Model,
   allKeys: Request,
@@ -36,7 +36,7 @@ export async function assertNoWriteMissing(
   const [member] = members.serving;
   if (member === undefined || members.recovered.size === 0) return;
   const sinceMs = performance.now();
-  const reply = await scene.sendPlanned(member, allKeys);
+  const reply = await execution.sendPlanned(member, allKeys);
   if (reply.type !== 'served') return;
   const textOf = (kvs: RangeOutput['kvs']): string => canonicalJson(kvs.map(objectOf));
   const actual = textOf((reply.value as RangeOutput).kvs);
@@ -49,20 +49,20 @@ export async function assertNoWriteMissing(
   });
   if (!isBehind) return;
   const problemOf = async (): Promise<string | undefined> => {
-    const again = await scene.sendPlanned(member, allKeys);
+    const again = await execution.sendPlanned(member, allKeys);
     const keys = again.type === 'served' && textOf((again.value as RangeOutput).kvs);
     return model.states.some(({ kv }) => keys === textOf(kv.current)) ? undefined : 'missing';
   };
   const untilMs = performance.now();
   // A member that catches up was only stale.
-  if (!(await scene.problemAfterWait(problemOf, CATCH_UP_MS))) return;
+  if (!(await execution.problemAfterWait(problemOf, CATCH_UP_MS))) return;
   const { limits } = model.options;
-  const { toStore } = scene.sender.namespace;
+  const { toStore } = execution.sender.namespace;
   const failure = {
     kind: kindOfLoss(model.states[0]!.kv.current, (reply.value as RangeOutput).kvs),
     symptom: 'missing-writes',
     expected: `the keys at revision ${model.states[0]!.kv.revision}`,
-    actual: `${scene.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
+    actual: `${execution.names[member]} at revision ${reply.revision}: ${describeReply(reply)}`,
   } as const;
   const { value } = outcomesOf(model.states[0]!, { request: allKeys, user: ROOT_ROLE }, limits)[0]!;
   throw new CaseFailure(failure, sinceMs, value && correctOutput(value, toStore), untilMs);
@@ -84,7 +84,7 @@ function mayDelete(request: Request): boolean {
  * missing if reads of single keys lack them too. Otherwise only this kind of read is wrong.
  */
 export async function kindOfMissedWrites(
-  scene: Scene,
+  execution: Execution,
   model: Model,
   { sent, reply, member }: Failure,
 ): Promise<FindingKind | undefined> {
@@ -96,14 +96,14 @@ export async function kindOfMissedWrites(
   if (outdated.length === 0) return undefined;
   const showsAll = async (readOf: (key: string) => Request): Promise<boolean> => {
     for (const key of outdated) {
-      const again = await scene.sendPlanned(member!.index, readOf(key));
+      const again = await execution.sendPlanned(member!.index, readOf(key));
       if (again.type !== 'served') throw new Undecided(again.error);
       if (valueIn((again.value as RangeOutput).kvs, key) !== valueIn(kv.current, key)) return false;
     }
     return true;
   };
   const problemOf = async () => ((await showsAll(op.range)) ? undefined : 'missing');
-  if (await scene.problemAfterWait(problemOf, CATCH_UP_MS)) {
+  if (await execution.problemAfterWait(problemOf, CATCH_UP_MS)) {
     const due = kv.current.filter(({ key }) => outdated.includes(key));
     return kindOfLoss(due, (reply.value as RangeOutput).kvs);
   }

@@ -365,7 +365,7 @@ function isSound({ candidate }: Order): boolean {
 function isSameBreach(one: Mismatch, other: Mismatch): boolean {
   return (
     one.exchange.request.f === other.exchange.request.f &&
-    one.expected.rejection?.ground === other.expected.rejection?.ground
+    one.expected.rejection?.cause === other.expected.rejection?.cause
   );
 }
 

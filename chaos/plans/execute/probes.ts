@@ -15,7 +15,7 @@ import { isAmong } from './expectedErrors';
 import { CaseFailure } from './failure';
 import type { Members } from './members';
 import { describeReply } from './responses';
-import { REQUEST_MS, type Scene } from './scene';
+import { REQUEST_MS, type Execution } from './execution';
 import { disarm } from './sender';
 import type { Watches } from './watches';
 
@@ -40,16 +40,16 @@ export class Probes {
   private readonly lines = new Set<string>();
 
   constructor(
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     private readonly members: Members,
     private readonly watches: Watches,
     private readonly limits: Limits,
   ) {}
 
   async run(): Promise<void> {
-    const { scene, members } = this;
-    if (scene.uses('alarms', 'quota', 'calls')) await this.disarm();
-    const canMove = scene.cluster.capabilities.has('moveLeader') && members.serving.length > 1;
+    const { execution, members } = this;
+    if (execution.uses('alarms', 'quota', 'calls')) await this.disarm();
+    const canMove = execution.cluster.capabilities.has('moveLeader') && members.serving.length > 1;
     const leaders = [...members.recovered].filter(
       (member, i, { length }) => canMove && (i === length - 1 || member === members.rebuilt),
     );
@@ -59,10 +59,10 @@ export class Probes {
         await members.lead(leader);
         await this.probeAll();
       }
-      if (scene.uses('auth') && this.limits.hasBriefTokens) await this.probeTokenExpiry();
+      if (execution.uses('auth') && this.limits.hasBriefTokens) await this.probeTokenExpiry();
     } catch (error) {
       if (error instanceof StillFull) return;
-      scene.lines.push(...this.lines);
+      execution.lines.push(...this.lines);
       // If a member hangs altogether, that is the failure, and not the probe that noticed it.
       if (error instanceof CaseFailure && error.failure.kind === kinds.broken)
         await members.settle();
@@ -71,14 +71,14 @@ export class Probes {
   }
 
   private async disarm(): Promise<void> {
-    const { scene } = this;
+    const { execution } = this;
     const failure = { kind: kinds.broken, symptom: 'no-disarming', expected: 'no alarm' } as const;
-    await scene.expect(failure, async () => {
-      const list = await scene.ask(this.members.serving[0]!, (options) =>
-        disarm(scene.sender.client, options),
+    await execution.expect(failure, async () => {
+      const list = await execution.ask(this.members.serving[0]!, (options) =>
+        disarm(execution.sender.client, options),
       );
       if (list.type !== 'served') return list.type === 'lost' ? list.error : undefined;
-      if (list.value.alarms.length > 0) scene.lines.push('disarm all alarms');
+      if (list.value.alarms.length > 0) execution.lines.push('disarm all alarms');
       return list.value.alarms.length === 0 || this.limits.hasSmallQuota
         ? undefined
         : 'an alarm remains';
@@ -86,9 +86,10 @@ export class Probes {
   }
 
   private async probeAll(): Promise<void> {
-    const { scene, members } = this;
-    const { used } = scene;
-    const leasedKey = scene.uses(...leaseFeatures, ...loadingFeatures) && (await this.leaseKey());
+    const { execution, members } = this;
+    const { used } = execution;
+    const leasedKey =
+      execution.uses(...leaseFeatures, ...loadingFeatures) && (await this.leaseKey());
     for (const member of members.serving) {
       const key = this.newKey();
       await this.send(create(key, '1'), member);
@@ -109,8 +110,8 @@ export class Probes {
         ? `the key of a lease of ${leasedKey.ttlSeconds} s is still there`
         : undefined;
     };
-    await scene.sleep(leasedKey.ttlSeconds * 1_000);
-    await scene.expect(failure, problemOf, EXPIRY_SHARE * scene.patienceMs);
+    await execution.sleep(leasedKey.ttlSeconds * 1_000);
+    await execution.expect(failure, problemOf, EXPIRY_SHARE * execution.patienceMs);
   }
 
   /** Writes a key with a short lease, and asks every member about the lease. */
@@ -123,7 +124,7 @@ export class Probes {
     const key = this.newKey();
     // On a busy machine, the lease may expire before it gets its key.
     await this.send(create(key, '1', lease), serving[0]!, ...noLease);
-    const { used, sender } = this.scene;
+    const { used, sender } = this.execution;
     for (const member of used.has('leases') && !sender.isKubernetes ? serving : []) {
       await this.send({ f: 'leaseKeepAlive', value: { lease } }, member, ...noLease);
       await this.send({ f: 'leaseTimeToLive', value: { lease } }, member, ...noLease);
@@ -132,7 +133,7 @@ export class Probes {
   }
 
   private async probeWatch(key: string, member: number): Promise<void> {
-    const { scene, watches } = this;
+    const { execution, watches } = this;
     const read = await this.send<'range'>(op.range(key), member);
     const request = { f: 'watch', key, value: { revision: read?.kvs[0]?.mod ?? 1 } } as const;
     const failure = {
@@ -140,7 +141,7 @@ export class Probes {
       symptom: 'no-new-watch',
       expected: 'an event',
     } as const;
-    await scene.expect(failure, async () => {
+    await execution.expect(failure, async () => {
       const own = watches.all.filter((watch) => watch.request === request);
       if (own.some(({ events }) => events.length > 0)) return undefined;
       const isOpen = own.some(({ stream }) => !stream.hasEnded);
@@ -148,18 +149,18 @@ export class Probes {
         ? undefined
         : await watches.send({ request, user: ROOT_ROLE }, member, REQUEST_MS);
       const cause = reply !== undefined && 'error' in reply ? ` (${reply.error})` : '';
-      return `a new watch at ${scene.names[member]} gets no event${cause}`;
+      return `a new watch at ${execution.names[member]} gets no event${cause}`;
     });
   }
 
   /** An idle watch must learn the revision: unasked if the flags say so, and else on request. */
   private async probeProgress(member: number): Promise<void> {
-    const { scene, watches } = this;
+    const { execution, watches } = this;
     const stream = this.newKey();
     const { notifiesOften } = this.limits;
-    if (!notifiesOften && !(await scene.sender.requestsProgress(member))) return;
+    if (!notifiesOften && !(await execution.sender.requestsProgress(member))) return;
     // Kubernetes requests progress only for the watch of a folder that asked for notifications.
-    const progressNotify = notifiesOften || scene.sender.isKubernetes;
+    const progressNotify = notifiesOften || execution.sender.isKubernetes;
     const value = { end: `${stream}0`, stream, progressNotify };
     const request = { f: 'watch', key: `${stream}/`, value } as const;
     await watches.send({ request, user: ROOT_ROLE }, member, REQUEST_MS);
@@ -172,12 +173,12 @@ export class Probes {
       ...findingKinds.stalled,
       failureTitle: 'An idle watch got no progress notification',
     };
-    await scene.expect({ kind, symptom: 'no-progress', expected }, () => {
+    await execution.expect({ kind, symptom: 'no-progress', expected }, () => {
       const { marks, start } = watch;
       if (watch.stream.hasEnded || marks.some(({ revision }) => revision >= start))
         return undefined;
       if (!notifiesOften) watch.stream.call.requestProgress();
-      return `a watch at ${scene.names[member]} gets none`;
+      return `a watch at ${execution.names[member]} gets none`;
     });
   }
 
@@ -191,15 +192,15 @@ export class Probes {
   }
 
   private async probeTokenExpiry(): Promise<void> {
-    const { scene } = this;
-    const { client } = scene.sender;
+    const { execution } = this;
+    const { client } = execution.sender;
     const options = { endpoint: this.members.serving[0]!, timeoutMs: REQUEST_MS };
     const login = await client.authenticate({ name: ROOT_ROLE, password: passwords[0] }, options);
     if (login.type !== 'ok') return;
     const kind = { ...kinds.unauthorized, failureTitle: 'A token was accepted after its TTL' };
-    await scene.expect({ kind, symptom: 'no-token-expiry', expected: 'rejected' }, async () => {
+    await execution.expect({ kind, symptom: 'no-token-expiry', expected: 'rejected' }, async () => {
       // Each use starts the TTL again.
-      await scene.sleep(TOKEN_EXPIRY_MS);
+      await execution.sleep(TOKEN_EXPIRY_MS);
       const read = await client.range({ key: 'a' }, { ...options, token: login.value });
       return read.type === 'ok' ? 'a read with an unused token of 1 s is served' : undefined;
     });
@@ -215,7 +216,7 @@ export class Probes {
     member: number,
     ...allowedErrors: readonly string[]
   ): Promise<OutputOf<F> | undefined> {
-    const { scene } = this;
+    const { execution } = this;
     let output: OutputOf<F> | undefined;
     const failure = {
       kind: kinds.broken,
@@ -223,10 +224,10 @@ export class Probes {
       expected: 'a response',
       request: request.f.startsWith('lease') ? leasedPut : undefined,
     } as const;
-    await scene.expect(failure, async () => {
-      const reply = await scene.sendPlanned(member, request);
+    await execution.expect(failure, async () => {
+      const reply = await execution.sendPlanned(member, request);
       this.lines.add(
-        `${scene.names[member]}: ${describePlanned(request)} -> ${describeReply(reply)}`,
+        `${execution.names[member]}: ${describePlanned(request)} -> ${describeReply(reply)}`,
       );
       if (reply.type === 'served') {
         output = reply.value as OutputOf<F>;
@@ -235,7 +236,7 @@ export class Probes {
       if (reply.type === 'full' && this.limits.hasSmallQuota) throw new StillFull();
       const isAllowed = reply.type === 'rejected' && isAmong(allowedErrors, reply);
       if ('isUnsupported' in reply || isAllowed) return undefined;
-      return `${scene.names[member]}: ${describePlanned(request)} fails (${reply.error})`;
+      return `${execution.names[member]}: ${describePlanned(request)} fails (${reply.error})`;
     });
     return output;
   }

@@ -9,7 +9,7 @@ import type { RebuildStep } from '../format/plan';
 import { CaseFailure } from './failure';
 import type { Members } from './members';
 import { restoreMembers, toolFor } from './restoreTool';
-import { REQUEST_MS, type Scene } from './scene';
+import { REQUEST_MS, type Execution } from './execution';
 
 /** Time in which etcd commits applied entries to its database. */
 const COMMIT_MS = 300;
@@ -17,18 +17,22 @@ const COMMIT_MS = 300;
 /** Ends a case without a failure: the store has rightly refused to start. */
 export class Declined extends Error {}
 
-export async function rebuild(scene: Scene, members: Members, step: RebuildStep): Promise<void> {
-  const { cluster, names, lines } = scene;
+export async function rebuild(
+  execution: Execution,
+  members: Members,
+  step: RebuildStep,
+): Promise<void> {
+  const { cluster, names, lines } = execution;
   const tool = toolFor(cluster, step);
   const source = await members.present(step.members[0]);
   const others = await Promise.all(step.members.slice(1).map((one) => members.chosen(one)));
   const kept = names.filter((_, member) => member === source || others.includes(member));
   const wasLearner = members.roles[source] === 'learner';
-  await flush(scene, members.serving[0]!, source);
-  const file = step.f === 'restore' ? await save(scene, source) : undefined;
+  await flush(execution, members.serving[0]!, source);
+  const file = step.f === 'restore' ? await save(execution, source) : undefined;
   await members.inject({ f: 'kill' }, members.withRole('voter', 'learner'));
-  scene.sender.forgetTokens();
-  scene.audit?.forgetIds();
+  execution.sender.forgetTokens();
+  execution.audit?.forgetIds();
   members.faults.clear();
   members.recovered.clear();
   for (const [i, name] of names.entries())
@@ -36,7 +40,7 @@ export async function rebuild(scene: Scene, members: Members, step: RebuildStep)
   if (file === undefined) {
     lines.push(`start ${names[source]} with --force-new-cluster`);
     await cluster.forceNewCluster!(names[source]!);
-    if (wasLearner) await awaitLearner(scene, source);
+    if (wasLearner) await awaitLearner(execution, source);
   } else {
     const flags = step.bump ? [`--bump-revision=${step.bump}`, '--mark-compacted'] : [];
     lines.push([`restore a backup of ${names[source]} to`, ...kept, ...flags].join(' '));
@@ -49,41 +53,41 @@ export async function rebuild(scene: Scene, members: Members, step: RebuildStep)
  * A forced cluster may drop the entries that its member did not know to be committed, so one last
  * entry, which changes nothing, carries the commit index to its disk.
  */
-async function flush(scene: Scene, voter: number, source: number): Promise<void> {
-  const { client } = scene.sender;
+async function flush(execution: Execution, voter: number, source: number): Promise<void> {
+  const { client } = execution.sender;
   const appliedAt = async (member: number): Promise<number> => {
-    const status = await scene.ask(member, (options) => client.status(options));
+    const status = await execution.ask(member, (options) => client.status(options));
     return status.type === 'served' ? Number(status.value.raftAppliedIndex) : NaN;
   };
   const before = await appliedAt(voter);
-  await scene.ask(voter, (options) => client.deleteRange({ key: '!none' }, options));
-  await scene.waitFor(async () =>
-    (await appliedAt(source)) > before ? undefined : `${scene.names[source]} stays behind`,
+  await execution.ask(voter, (options) => client.deleteRange({ key: '!none' }, options));
+  await execution.waitFor(async () =>
+    (await appliedAt(source)) > before ? undefined : `${execution.names[source]} stays behind`,
   );
-  await scene.sleep(COMMIT_MS);
+  await execution.sleep(COMMIT_MS);
 }
 
 /** Saves a snapshot beside the member's data, where it is removed with the cluster. */
-async function save(scene: Scene, member: number): Promise<string> {
+async function save(execution: Execution, member: number): Promise<string> {
   const chunks: Buffer[] = [];
-  const reply = await scene.ask(member, (options) =>
-    scene.sender.client.snapshot({ ...options, timeoutMs: scene.patienceMs }, (chunk) =>
+  const reply = await execution.ask(member, (options) =>
+    execution.sender.client.snapshot({ ...options, timeoutMs: execution.patienceMs }, (chunk) =>
       chunks.push(chunk),
     ),
   );
   if (reply.type !== 'served') throw new Undecided(`no backup: ${reply.error}`);
-  const file = `${scene.cluster.dataDirectory!(scene.names[member]!)}.snapshot`;
+  const file = `${execution.cluster.dataDirectory!(execution.names[member]!)}.snapshot`;
   await writeFile(file, Buffer.concat(chunks));
   return file;
 }
 
 /** A learner in another site may be all that is left. The store may reject that, but not panic. */
-async function awaitLearner(scene: Scene, endpoint: number): Promise<void> {
-  const { cluster, names, sender } = scene;
+async function awaitLearner(execution: Execution, endpoint: number): Promise<void> {
+  const { cluster, names, sender } = execution;
   const name = names[endpoint]!;
   const hasExited = (): boolean => cluster.members()[endpoint]!.state === 'down';
   cluster.allowExit(name);
-  await scene.problemAfterWait(async () => {
+  await execution.problemAfterWait(async () => {
     const read = await sender.client.range({ key: '!none' }, { endpoint, timeoutMs: REQUEST_MS });
     return hasResponse(read) || hasExited() ? undefined : 'starting';
   });

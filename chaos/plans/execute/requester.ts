@@ -29,7 +29,7 @@ import {
   failureOfMismatch,
   type Exchange,
 } from './responses';
-import { EXIT_DELAY_MS, REQUEST_MS, type Scene } from './scene';
+import { EXIT_DELAY_MS, REQUEST_MS, type Execution } from './execution';
 import { isAnswer, type Reply } from './reply';
 import type { Watches } from './watches';
 
@@ -74,14 +74,14 @@ export class Requester {
   private hasUnsettledWrite = true;
 
   constructor(
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     private readonly members: Members,
     private readonly model: Model,
     private readonly watches: Watches,
     private readonly allKeys: Request,
     private readonly known: KnownFailures,
   ) {
-    this.contention = new Contention(scene, model);
+    this.contention = new Contention(execution, model);
   }
 
   /** Chooses the member for a step, and creates its users and leases if this is their first use. */
@@ -108,7 +108,7 @@ export class Requester {
 
   /** Runs a step of the plan that overlaps no other. */
   async run(addressed: Addressed): Promise<void> {
-    const { scene, members, model } = this;
+    const { execution, members, model } = this;
     const { step, member } = addressed;
     const { clients, times = 1, atOnce = 1 } = step;
     if (clients !== undefined) {
@@ -117,16 +117,16 @@ export class Requester {
         this.hasLostWrite = true;
       }
       const who = `${counted(clients, 'other client')}, ${counted(times, 'time')} each from now on`;
-      scene.lines.push(`${this.where(addressed)}, ${who}: ${describePlanned(requestOf(step))}`);
+      execution.lines.push(`${this.where(addressed)}, ${who}: ${describePlanned(requestOf(step))}`);
       return this.contention.start(addressed);
     }
     const reply = await this.sendAlone(addressed);
     if (!members.serving.includes(member)) {
-      if (times > 1) scene.lines.push('not repeated, since that member cannot serve');
+      if (times > 1) execution.lines.push('not repeated, since that member cannot serve');
       return;
     }
     const together = atOnce === 1 ? '' : `, ${atOnce} concurrently`;
-    if (times > 1) scene.lines.push(`the same, ${counted(times - 1, 'more time')}${together}`);
+    if (times > 1) execution.lines.push(`the same, ${counted(times - 1, 'more time')}${together}`);
     for (let count = 1; count < times; count += atOnce) {
       if (atOnce === 1) await this.sendAlone(addressed, true);
       else await this.sendCopies(addressed, Math.min(atOnce, times - count));
@@ -137,7 +137,7 @@ export class Requester {
   /** Copies of a request need no search for their order, since their revisions give it. */
   private async sendCopies(addressed: Addressed, length: number): Promise<void> {
     const sending = Array.from({ length }, () =>
-      this.send(addressed, this.scene.patienceMs, false),
+      this.send(addressed, this.execution.patienceMs, false),
     );
     const all = await Promise.all(sending);
     // A write that exceeds the quota may take effect, at a revision that no response gives.
@@ -149,7 +149,7 @@ export class Requester {
 
   /** The model allows some requests to be served or rejected, but members must decide alike. */
   private async assertRejectedElsewhere({ step, member }: Addressed): Promise<void> {
-    const { scene, members } = this;
+    const { execution, members } = this;
     const other = members.serving.find((one) => one > member) ?? members.serving[0]!;
     const isKnowable = !this.hasLostWrite && this.model.isOn && this.model.isSettled;
     if (other === member || !isKnowable || step.cancelMs !== undefined) return;
@@ -164,7 +164,7 @@ export class Requester {
       kind: kinds.uneven,
       symptom: `uneven:${step.f}`,
       expected: 'the same decision at both members',
-      actual: `${scene.names[member]}: ${describeReply(here)}; ${scene.names[other]}: served`,
+      actual: `${execution.names[member]}: ${describeReply(here)}; ${execution.names[other]}: served`,
       needsRepeat: true,
     } as const;
     if (!this.known.isKnown(failure)) throw new CaseFailure(failure, sinceMs);
@@ -172,7 +172,7 @@ export class Requester {
 
   /** Sends a request, and repeats it if a healthy member gives no response. */
   async sendAlone(addressed: Addressed, isQuiet = false): Promise<Reply> {
-    const { scene, members } = this;
+    const { execution, members } = this;
     const { step, member } = addressed;
     const mayBlock = this.contention.isActive || mayTakeLong(step, this.model.options.limits);
     const isServing = members.serving.includes(member) && step.cancelMs === undefined;
@@ -181,8 +181,8 @@ export class Requester {
     const isSteady = isServing && !mayBlock && this.steadyMembers.has(member);
     // The attempts to watch on a named stream queue up behind each other, and need no disk.
     const isQueued = step.f === 'watch' && step.value.stream !== undefined;
-    const firstMs = isSteady && !isQueued ? scene.patienceMs / 2 : REQUEST_MS;
-    const attemptsMs = [firstMs, 2 * REQUEST_MS, isQueued ? REQUEST_MS : scene.patienceMs];
+    const firstMs = isSteady && !isQueued ? execution.patienceMs / 2 : REQUEST_MS;
+    const attemptsMs = [firstMs, 2 * REQUEST_MS, isQueued ? REQUEST_MS : execution.patienceMs];
     let sinceMs: number | undefined;
     let hung: Sent | undefined;
     let wasBusy = false;
@@ -206,14 +206,14 @@ export class Requester {
         step.cancelMs === undefined &&
         !this.contention.isActive
       )
-        await scene.sleep(EXIT_DELAY_MS);
+        await execution.sleep(EXIT_DELAY_MS);
       if (isSteady && attempt === 0 && (await this.hasHung(sent))) hung = sent;
       // If no attempt gets a response, that is the failure.
       if (hasResult && hung) this.reportHang(hung);
       if (actual.type === 'served' && mayWrite(step) && !isOpaque(step) && isServing)
         this.steadyMembers.add(member);
       if (hasResult) return actual;
-      scene.assertAlive();
+      execution.assertAlive();
     }
     await this.settle();
     // The last attempt is the one with the full time limit.
@@ -233,7 +233,7 @@ export class Requester {
   /** A member may lose a request in an election, but not while the same leader goes on. */
   private async hasHung({ actual, responsiveMs }: Sent): Promise<boolean> {
     if (isAnswer(actual) || responsiveMs < 2 * REQUEST_MS) return false;
-    const { sender } = this.scene;
+    const { sender } = this.execution;
     const { term } = sender;
     await this.settle();
     return sender.term === term;
@@ -259,11 +259,11 @@ export class Requester {
 
   /** Sends requests that overlap each other, or `beside`, which is any other work. */
   async sendTogether(all: readonly Addressed[], beside: () => Promise<void>): Promise<void> {
-    const { lines } = this.scene;
+    const { lines } = this.execution;
     const startMs = performance.now();
     const firstLine = lines.length;
     const sending = all.map(async (addressed) => {
-      if (addressed.step.afterMs) await this.scene.sleep(addressed.step.afterMs);
+      if (addressed.step.afterMs) await this.execution.sleep(addressed.step.afterMs);
       return this.send(addressed, REQUEST_MS / 2, false);
     });
     const [work] = await Promise.allSettled([beside(), ...sending]);
@@ -282,7 +282,7 @@ export class Requester {
 
   /** Overwrites one key with large values until the store is out of space. */
   async fill(): Promise<void> {
-    const { scene, members } = this;
+    const { execution, members } = this;
     const { requestBytes, hasSmallQuota, quotaBytes } = this.model.options.limits;
     if (!hasSmallQuota) return;
     if (members.serving.length === 0) await members.recover();
@@ -292,21 +292,27 @@ export class Requester {
       const reply = await this.sendAlone({ step, member: members.serving[0]! }, true);
       if (reply.type !== 'served') {
         const puts = `${counted(count, 'put')} of ${padding} bytes`;
-        scene.lines.push(`${puts}; the last -> ${describeReply(reply)}`);
+        execution.lines.push(`${puts}; the last -> ${describeReply(reply)}`);
         return;
       }
       // etcd measures its database only when it commits, every 100 ms.
-      if (count * padding > quotaBytes) await scene.sleep(60);
+      if (count * padding > quotaBytes) await execution.sleep(60);
     }
-    scene.lines.push(`${FILL_PUTS_MAX} puts of ${padding} bytes`);
+    execution.lines.push(`${FILL_PUTS_MAX} puts of ${padding} bytes`);
     this.shortfall = `no put was rejected with a quota of ${quotaBytes} bytes`;
   }
 
   async until(key: string, isGone: boolean): Promise<void> {
-    const { scene, members, extraTtlMs } = this;
+    const { execution, members, extraTtlMs } = this;
     if (isGone && extraTtlMs > EXTRA_TTL_MS_MAX)
       this.unsupported ??= 'the store grants no short TTL';
-    else await waitForKey(scene, members.serving[0] ?? 0, { key, isGone }, Math.max(0, extraTtlMs));
+    else
+      await waitForKey(
+        execution,
+        members.serving[0] ?? 0,
+        { key, isGone },
+        Math.max(0, extraTtlMs),
+      );
   }
 
   private async settle(): Promise<void> {
@@ -326,7 +332,7 @@ export class Requester {
     using time = new ResponsiveTime();
     const isCalm = isServing && isAlone;
     const send = (): Promise<Reply> => this.watches.send({ request, user, via }, member, timeoutMs);
-    const observer = isCalm && !step.fault ? this.scene.observer : undefined;
+    const observer = isCalm && !step.fault ? this.execution.observer : undefined;
     const actual = this.withoutDenial(await (observer?.around(step, request, send) ?? send()));
     const isDenial = actual.type === 'rejected' && actual.isDenial;
     let reply = actual;
@@ -383,7 +389,7 @@ export class Requester {
     const mismatch = suspicion && (await this.isConfirmed(suspicion)) ? suspicion.breach : latest;
     const blamed = mismatch.exchange as Sent;
     const { step, request, reply, startMs } = blamed;
-    const member = { index: blamed.member, name: this.scene.names[blamed.member]! };
+    const member = { index: blamed.member, name: this.execution.names[blamed.member]! };
     const line = this.lineOf.get(blamed) ?? this.print(blamed);
     const wrong = failureOfMismatch(mismatch, model);
     // After a wrong response to a read, the state is still known.
@@ -401,7 +407,7 @@ export class Requester {
     if (mismatch !== latest) model.isOn = false;
     // The lack of a response is no evidence that a script could compare.
     const sinceMs = blamed.reply.type === 'lost' ? undefined : startMs;
-    const correct = correctOf(mismatch, model, this.scene.sender.namespace);
+    const correct = correctOf(mismatch, model, this.execution.sender.namespace);
     const ending = new CaseFailure(failure, sinceMs, correct);
     if (!this.known.isKnown(failure)) throw ending;
     const isUndisturbed = all.length === 1 && !('fault' in step);
@@ -417,7 +423,7 @@ export class Requester {
     if (member === undefined) return false;
     await this.settle();
     for (const step of [this.allKeys, ...inspectionsOf(model.states[0]!)]) {
-      const sent = await this.send({ step, member }, this.scene.patienceMs, true);
+      const sent = await this.send({ step, member }, this.execution.patienceMs, true);
       if (!isAnswer(sent.reply) || model.observe([sent]) !== undefined) return false;
     }
     return true;
@@ -425,7 +431,7 @@ export class Requester {
 
   /** Adds a request to the lines of the case, and returns its index there. */
   private print(sent: Sent, groupStartMs?: number): number {
-    const line = this.scene.lines.push(this.describe(sent, groupStartMs)) - 1;
+    const line = this.execution.lines.push(this.describe(sent, groupStartMs)) - 1;
     this.lineOf.set(sent, line);
     return line;
   }
@@ -441,6 +447,6 @@ export class Requester {
   private where({ step: { user, via, cancelMs }, member }: Addressed): string {
     const sender = user === undefined ? '' : user === '' ? ', without a login' : `, as ${user}`;
     const end = cancelMs === undefined ? '' : `, cancelled after ${cancelMs} ms`;
-    return `${this.scene.names[member]}${sender}${via ? `, via ${via}` : ''}${end}`;
+    return `${this.execution.names[member]}${sender}${via ? `, via ${via}` : ''}${end}`;
   }
 }

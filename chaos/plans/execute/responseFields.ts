@@ -295,7 +295,7 @@ export const responseFields: Table = {
   observe: { kv: leaderKey },
 };
 
-type Elsewhere<Message> = Record<keyof Message, FieldCheck>;
+type CheckedElsewhere<Message> = Record<keyof Message, FieldCheck>;
 const parent = { by: 'the check of the field that has this message' };
 const identity = { by: 'an invariant: it is set, and stays the same' };
 
@@ -305,23 +305,29 @@ export const innerFields = {
     ...each(['clusterId', 'memberId'], identity),
     revision: model,
     raftTerm: { by: "an invariant: it is set, and equals the member's term" },
-  } satisfies Elsewhere<api.ResponseHeader>,
+  } satisfies CheckedElsewhere<api.ResponseHeader>,
   KeyValue: each(
     ['key', 'value', 'createRevision', 'modRevision', 'version', 'lease'],
     model,
-  ) satisfies Elsewhere<api.KeyValue>,
-  Event: each(['type', 'kv', 'prevKv'], model) satisfies Elsewhere<api.Event>,
-  ResponseOp: { response: model } satisfies Elsewhere<api.ResponseOp>,
-  LeaseStatus: { ID: model } satisfies Elsewhere<api.LeaseStatus>,
-  Permission: each(['permType', 'key', 'rangeEnd'], model) satisfies Elsewhere<api.Permission>,
+  ) satisfies CheckedElsewhere<api.KeyValue>,
+  Event: each(['type', 'kv', 'prevKv'], model) satisfies CheckedElsewhere<api.Event>,
+  ResponseOp: { response: model } satisfies CheckedElsewhere<api.ResponseOp>,
+  LeaseStatus: { ID: model } satisfies CheckedElsewhere<api.LeaseStatus>,
+  Permission: each(
+    ['permType', 'key', 'rangeEnd'],
+    model,
+  ) satisfies CheckedElsewhere<api.Permission>,
   Member: {
     ...each(['ID', 'name', 'clientURLs'], parent),
     ...each(['peerURLs', 'isLearner'], roles),
-  } satisfies Elsewhere<api.Member>,
-  AlarmMember: { memberID: parent, alarm: model } satisfies Elsewhere<api.AlarmMember>,
-  LeaderKey: each(['name', 'key', 'rev', 'lease'], parent) satisfies Elsewhere<api.LeaderKey>,
+  } satisfies CheckedElsewhere<api.Member>,
+  AlarmMember: { memberID: parent, alarm: model } satisfies CheckedElsewhere<api.AlarmMember>,
+  LeaderKey: each(
+    ['name', 'key', 'rev', 'lease'],
+    parent,
+  ) satisfies CheckedElsewhere<api.LeaderKey>,
   DowngradeInfo: {
     enabled: parent,
     targetVersion: { unchecked: 'no case starts a downgrade' },
-  } satisfies Elsewhere<NonNullable<api.StatusResponse['downgradeInfo']>>,
+  } satisfies CheckedElsewhere<NonNullable<api.StatusResponse['downgradeInfo']>>,
 };

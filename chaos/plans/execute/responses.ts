@@ -15,7 +15,7 @@ import { hasOperations } from '../draw/transactions';
 import { withoutPadding } from '../format/traits';
 import { differencesIn } from './comparison';
 import type { Call, Outcome } from './expected';
-import { COMPACTED, describeErrors, isAmong, type RejectionGround } from './expectedErrors';
+import { COMPACTED, describeErrors, isAmong, type RejectionCause } from './expectedErrors';
 import { CaseFailure, type Failure } from './failure';
 import type { Reply } from './reply';
 
@@ -52,8 +52,8 @@ interface Settings {
 
 const keyRequests: readonly Request['f'][] = ['range', 'rangeStream', 'put', 'delete', 'txn'];
 
-/** How etcd words a rejection on each ground. For an invalid request, the model has its words. */
-const errorTexts: Readonly<Partial<Record<RejectionGround, readonly string[]>>> = {
+/** How etcd words a rejection on each cause. For an invalid request, the model has its words. */
+const errorTexts: Readonly<Partial<Record<RejectionCause, readonly string[]>>> = {
   permissions: denial.texts,
   limits: ['too large', 'larger than max', 'too many operations'],
   NOSPACE: ['space exceeded'],
@@ -78,7 +78,7 @@ function symptomsOf(exchange: Exchange, outcome: Outcome, settings: Settings): r
   const { request, reply } = exchange;
   const { rejection, value, state } = outcome;
   const ofRequest = (difference: Difference): Symptom => `${difference}:${nameOfRequest(request)}`;
-  if (reply.type === 'full') return rejection?.ground === 'NOSPACE' ? [] : [ofRequest('no-space')];
+  if (reply.type === 'full') return rejection?.cause === 'NOSPACE' ? [] : [ofRequest('no-space')];
   if (reply.type === 'rejected') {
     if (rejection === undefined) return [ofRequest(reply.isDenial ? 'denied' : 'rejected')];
     const isRight =
@@ -87,7 +87,7 @@ function symptomsOf(exchange: Exchange, outcome: Outcome, settings: Settings): r
   }
   if (reply.type !== 'served') return [];
   if (rejection !== undefined)
-    return [rejection.symptom ?? ofRequest(`ignored-${rejection.ground}`)];
+    return [rejection.symptom ?? ofRequest(`ignored-${rejection.cause}`)];
   const inBody = (value ? differencesInBody(request, value, reply.value, settings) : []).map(
     (difference) => (difference === 'version' ? 'wrong-versions' : ofRequest(difference)),
   );
@@ -189,7 +189,7 @@ const kindsOfForms: Partial<Record<Symptom, FindingKind>> = {
 function kindOf(
   { reply }: Exchange,
   { rejection }: Outcome,
-  ignored: RejectionGround | undefined,
+  ignored: RejectionCause | undefined,
 ): FindingKind {
   if (ignored === 'permissions') return kinds.unauthorized;
   if (alarmNames.some((alarm) => alarm === ignored))
@@ -210,7 +210,7 @@ export function failureOfMismatch({ exchange, expected }: Mismatch, model: Setti
   const { rejection, value, state } = expected;
   // A request without a response is blamed only if it took effect although it was forbidden.
   const isLost = reply.type === 'lost';
-  const ignored = isLost || reply.type === 'served' ? rejection?.ground : undefined;
+  const ignored = isLost || reply.type === 'served' ? rejection?.cause : undefined;
   const name = nameOfRequest(request);
   const found = ignored
     ? (rejection!.symptom ?? (`ignored-${ignored}:${name}` as const))
@@ -254,7 +254,7 @@ export function correctOf(
   { toStore }: Namespace,
 ): Correct {
   if (rejection !== undefined)
-    return { type: 'rejection', texts: errorTexts[rejection.ground] ?? rejection.errors };
+    return { type: 'rejection', texts: errorTexts[rejection.cause] ?? rejection.errors };
   const { request } = exchange;
   if (request.f === 'leaseTimeToLive' && value !== undefined)
     return correctLease(value, state.ttls[request.value.lease], toStore);

@@ -2,27 +2,27 @@
 import type { ContentsReader } from './contents';
 import { CaseFailure } from './failure';
 import { isLeaseId } from './finalReads';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 
 export async function revokeLeases(
-  scene: Scene,
+  execution: Execution,
   member: number,
   created: ReadonlySet<string>,
 ): Promise<void> {
   for (const lease of [...created].filter(isLeaseId)) {
-    const reply = await scene.sendPlanned(member, { f: 'leaseRevoke', value: { lease } });
-    if (reply.type === 'served') scene.lines.push(`revoke lease ${lease}`);
+    const reply = await execution.sendPlanned(member, { f: 'leaseRevoke', value: { lease } });
+    if (reply.type === 'served') execution.lines.push(`revoke lease ${lease}`);
   }
 }
 
 /** Only its revocation shows which keys a follower has attached to a lease. */
 export async function probeRevocation(
-  scene: Scene,
+  execution: Execution,
   members: readonly number[],
   created: ReadonlySet<string>,
   contents: ContentsReader,
 ): Promise<void> {
-  await revokeLeases(scene, members[0]!, created);
+  await revokeLeases(execution, members[0]!, created);
   await contents.assertAgreement(members).catch((error: Error) => {
     if (!(error instanceof CaseFailure)) throw error;
     const request = { f: 'leaseRevoke', value: { lease: '1' } } as const;

@@ -7,7 +7,7 @@ import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { sum } from '../../../src/base/helpers/lists';
 import { op, type RequestOf } from '../../../src/history';
-import { offenceOfCrash, scriptOf } from '../../stage/script/script';
+import { observedCrash, scriptOf } from '../../stage/script/script';
 import { Undecided } from '../../stage';
 import { readOwnKeys } from '../draw/sequences';
 import type { FeatureName } from '../draw/features';
@@ -46,7 +46,7 @@ import { Declined, rebuild } from './rebuild';
 import { Requester } from './requester';
 import type { ModelOptions } from './responses';
 import { probeRevocation, revokeLeases } from './revocation';
-import { EXIT_DELAY_MS, type Scene } from './scene';
+import { EXIT_DELAY_MS, type Execution } from './execution';
 import { tryUnsafeChanges } from './unsafeChanges';
 import { SETTLE_MS } from './watchAudit';
 import { checkWatches } from './watchEvents';
@@ -63,16 +63,20 @@ export interface CaseOptions extends ModelOptions {
   readonly needsEveryStep?: boolean;
 }
 
-type Ending = Pick<CaseResult, 'failure' | 'script' | 'doubt'>;
+type CaseEnd = Pick<CaseResult, 'failure' | 'script' | 'doubt'>;
 
 type Deviation = Pick<CaseResult, 'stepCount' | 'phase'> & {
   readonly failure: Failure;
   readonly lineCount: number;
 };
 
-export async function runCase(plan: Plan, scene: Scene, options: CaseOptions): Promise<CaseResult> {
-  using watches = new Watches(scene);
-  return await new Case(plan, scene, watches, options).run();
+export async function runCase(
+  plan: Plan,
+  execution: Execution,
+  options: CaseOptions,
+): Promise<CaseResult> {
+  using watches = new Watches(execution);
+  return await new Case(plan, execution, watches, options).run();
 }
 
 const endsModel = (step: Step): boolean => isOpaque(step) || 'clients' in step;
@@ -100,14 +104,14 @@ class Case {
 
   constructor(
     private readonly plan: Plan,
-    private readonly scene: Scene,
+    private readonly execution: Execution,
     private readonly watches: Watches,
     private readonly options: CaseOptions,
   ) {
     const { isKubernetes, hasGaps, ignores = [] } = options;
     this.allKeys = isKubernetes
       ? objectList
-      : scene.sender.prefix === ''
+      : execution.sender.prefix === ''
         ? rangeOfAllKeys
         : readOwnKeys;
     const ignored = [...ignores, ...(plan.ignores ?? [])];
@@ -115,33 +119,33 @@ class Case {
     // Kubernetes needs no error for a compacted revision, as long as the response is right.
     const limits = { ...options.limits, mayKeepPast: isKubernetes };
     this.model = new Model({ ...options, limits, ignores: ignored, hasGaps: skipsRevisions });
-    this.history = new CaseHistory(scene);
-    this.members = new Members(scene, this.history.noteRestart);
-    this.membership = new Membership(scene, this.members);
+    this.history = new CaseHistory(execution);
+    this.members = new Members(execution, this.history.noteRestart);
+    this.membership = new Membership(execution, this.members);
     const { members, model, allKeys, isKnown } = this;
-    this.requester = new Requester(scene, members, model, watches, allKeys, this);
-    this.contents = new ContentsReader(scene, this.allKeys, isKubernetes);
-    this.background = new Background(scene);
-    this.inspection = new Inspection(scene, members, model, isKnown);
-    this.bulkLeases = new BulkLeases(scene);
+    this.requester = new Requester(execution, members, model, watches, allKeys, this);
+    this.contents = new ContentsReader(execution, this.allKeys, isKubernetes);
+    this.background = new Background(execution);
+    this.inspection = new Inspection(execution, members, model, isKnown);
+    this.bulkLeases = new BulkLeases(execution);
     const { membership, requester, contents, background } = this;
     const parts = { members, membership, model, requester, contents, background };
-    this.faultSteps = new FaultSteps(scene, plan, parts);
+    this.faultSteps = new FaultSteps(execution, plan, parts);
     // A known panic of every start, or a known data race, must not end every case.
-    scene.goesOnAfter = (failure, isDamaged) =>
+    execution.goesOnAfter = (failure, isDamaged) =>
       (!isDamaged || this.stepCount === 0) && this.isKnown(failure);
   }
 
   async run(): Promise<CaseResult> {
-    const { scene, plan } = this;
-    let ending: Ending = {};
-    scene.lines.push(describeCluster(plan.cluster));
-    for (const name of featuresOfCluster(plan.cluster)) scene.used.add(name);
+    const { execution, plan } = this;
+    let ending: CaseEnd = {};
+    execution.lines.push(describeCluster(plan.cluster));
+    for (const name of featuresOfCluster(plan.cluster)) execution.used.add(name);
     try {
       await using contention = this.requester.contention;
       await this.begin();
       while (this.stepCount < plan.steps.length) await this.runGroup();
-      await scene.observer?.beforeStep(this.stepCount, scene);
+      await execution.observer?.beforeStep(this.stepCount, execution);
       await this.faultSteps.recover({ f: 'recover' });
       await contention.finish();
       await this.checkAll();
@@ -162,7 +166,7 @@ class Case {
     const isLost = (!model.isOn || model.adoptedAt > 0) && !plan.steps.some(endsModel);
     const { unsupported, shortfall = isLost ? 'the model lost track of the store' : undefined } =
       requester;
-    const { lines, used } = scene;
+    const { lines, used } = execution;
     const { resolved, unsynced, lost } = this.faultSteps;
     const steps = plan.steps.map((step) => resolved.get(step) ?? step);
     const progress = { stepCount, steps, unsynced, lost, phase };
@@ -171,10 +175,10 @@ class Case {
 
   readonly isKnown = (failure: Failure): boolean =>
     (isSelfExplaining(failure.symptom) && this.plan.ignores?.includes(failure.symptom) === true) ||
-    this.options.isKnown(failure, this.scene.used);
+    this.options.isKnown(failure, this.execution.used);
 
   private noteDeviations(): void {
-    const { sender, audit, lines } = this.scene;
+    const { sender, audit, lines } = this.execution;
     const place = { stepCount: this.stepCount, phase: this.phase, lineCount: lines.length };
     for (const failure of audit ? [...sender.deviations, ...audit.failures.values()] : [])
       if (!this.deviations.has(failure.symptom))
@@ -187,18 +191,18 @@ class Case {
     const first = [...this.deviations.values()].find(({ failure }) => !this.isKnown(failure));
     if (first === undefined) return;
     ({ stepCount: this.stepCount, phase: this.phase } = first);
-    this.scene.lines.length = first.lineCount;
+    this.execution.lines.length = first.lineCount;
     throw new CaseFailure(first.failure);
   }
 
   private async begin(): Promise<void> {
-    const { scene } = this;
-    const { client } = scene.sender;
+    const { execution } = this;
+    const { client } = execution.sender;
     await this.members.begin(this.options.keepsOrder);
     await this.background.fill(this.plan.cluster.keys ?? 0, this.options.limits.txnOps);
-    const reply = await scene.send(0, op.range(client.healthKey), scene.patienceMs);
+    const reply = await execution.send(0, op.range(client.healthKey), execution.patienceMs);
     if (reply.type !== 'served') throw new Error(`the first read failed: ${reply.error}`);
-    scene.sender.startAt(reply.revision);
+    execution.sender.startAt(reply.revision);
     this.model.retention.note(performance.now(), 1);
     for (const member of this.options.isLive ? [] : this.members.serving)
       this.requester.steadyMembers.add(member);
@@ -207,13 +211,13 @@ class Case {
 
   /** Runs the next step, and those that overlap it. */
   private async runGroup(): Promise<void> {
-    const { requester, scene } = this;
-    await scene.observer?.beforeStep(this.stepCount, scene);
+    const { requester, execution } = this;
+    await execution.observer?.beforeStep(this.stepCount, execution);
     const group = firstGroupOf(this.plan.steps.slice(this.stepCount));
     this.stepCount += group.length;
     const features = group.flatMap(featuresOfStep);
     for (const name of features)
-      if (name !== 'concurrency' || group.length > 1) scene.used.add(name);
+      if (name !== 'concurrency' || group.length > 1) execution.used.add(name);
     if (group.every((step) => isRequest(step) && !endsModel(step))) await this.resumeModel();
     const requests: Addressed[] = [];
     for (const step of group) if (isRequest(step)) requests.push(await requester.prepare(step));
@@ -224,14 +228,14 @@ class Case {
     if (group.length > 1) {
       await requester.sendTogether(requests, async () => {
         if (other !== undefined)
-          await scene.sleep(other.afterMs ?? 0).then(() => this.act(other, false));
+          await execution.sleep(other.afterMs ?? 0).then(() => this.act(other, false));
       });
     } else if (other === undefined) await this.request(requests[0]!);
     else await this.act(other, true);
     if (group.some((step) => !isRequest(step) || mayWrite(step)))
       this.lastChangeMs = performance.now();
     if (disturbs || this.members.faults.size > 0) requester.steadyMembers.clear();
-    scene.assertAlive();
+    execution.assertAlive();
     this.noteDeviations();
     if (this.options.needsEveryStep && requester.unsupported)
       throw new Error(requester.unsupported);
@@ -239,14 +243,14 @@ class Case {
 
   /** A situation says itself what it expects, and Kubernetes cannot read all state. */
   private async resumeModel(): Promise<void> {
-    const { scene, members, model, requester, contents } = this;
+    const { execution, members, model, requester, contents } = this;
     const { isLive, isKubernetes, needsEveryStep } = this.options;
-    if (model.isOn || isLive || isKubernetes || needsEveryStep || scene.observer) return;
+    if (model.isOn || isLive || isKubernetes || needsEveryStep || execution.observer) return;
     if (!this.canAdopt || requester.hasWrongState) return;
     if (members.faults.size > 0 || requester.contention.isActive) return;
     await this.asCheck(async () => {
       await members.settle();
-      this.canAdopt = await adoptState(scene, members.serving, contents, model);
+      this.canAdopt = await adoptState(execution, members.serving, contents, model);
     });
   }
 
@@ -264,7 +268,7 @@ class Case {
   }
 
   private async act(step: ClusterStep, isAlone: boolean): Promise<void> {
-    const { members, scene, watches } = this;
+    const { members, execution, watches } = this;
     const next = this.plan.steps[this.stepCount] ?? { f: 'recover' };
     if (isFault(step)) return this.faultSteps.inject(step, next, isAlone);
     switch (step.f) {
@@ -276,7 +280,7 @@ class Case {
         return this.faultSteps.tamper(step);
       case 'unsafeChanges':
         await tryUnsafeChanges(
-          scene,
+          execution,
           members,
           await members.present(step.member),
           this.options.limits.isStrict,
@@ -289,28 +293,30 @@ class Case {
         return this.bulkLeases.grant(step.count, members.serving);
       case 'stall':
       case 'resume':
-        scene.lines.push(`${step.f} the client of the stream "${step.stream}"`);
+        execution.lines.push(`${step.f} the client of the stream "${step.stream}"`);
         return watches.read(step.f === 'resume', step.stream);
       case 'lead':
         return members.lead(await members.chosen(step.member));
       case 'upgrade':
         return members.upgrade(await members.present(step.member));
       case 'wait':
-        scene.lines.push(`wait ${step.ms} ms`);
-        return scene.sleep(step.ms);
+        execution.lines.push(`wait ${step.ms} ms`);
+        return execution.sleep(step.ms);
       case 'fill':
         return this.requester.fill();
       case 'progress':
-        if (!(await scene.sender.requestsProgress(members.serving[0]))) return undefined;
-        if (watches.all.length > 0) scene.lines.push('request progress on every watch stream');
+        if (!(await execution.sender.requestsProgress(members.serving[0]))) return undefined;
+        if (watches.all.length > 0) execution.lines.push('request progress on every watch stream');
         return watches.requestProgress();
       case 'unwatch':
         return watches.unwatch(step);
       case 'close':
-        scene.lines.push(`close ${step.stream ? `the stream "${step.stream}"` : 'all streams'}`);
+        execution.lines.push(
+          `close ${step.stream ? `the stream "${step.stream}"` : 'all streams'}`,
+        );
         return watches.close(step.stream);
       case 'check':
-        return scene.sleep(SETTLE_MS).then(() => this.checkWatches(true));
+        return execution.sleep(SETTLE_MS).then(() => this.checkWatches(true));
       case 'compare':
         await this.faultSteps.recover({ f: 'recover' });
         await this.requester.contention.finish();
@@ -338,7 +344,7 @@ class Case {
     await members.recover();
     const parts = { ...(await contents.read(members.serving[0]!))?.parts };
     delete parts.members;
-    await rebuild(this.scene, members, step);
+    await rebuild(this.execution, members, step);
     if (step.bump) this.model.bump(step.bump);
     await this.membership.expectRoles();
     for (const member of members.serving)
@@ -346,48 +352,50 @@ class Case {
   }
 
   private async checkAll(): Promise<void> {
-    const { members, membership, scene, options } = this;
-    if (options.lastPhase === 'steps' && !options.isLive) return scene.sleep(EXIT_DELAY_MS);
+    const { members, membership, execution, options } = this;
+    if (options.lastPhase === 'steps' && !options.isLive) return execution.sleep(EXIT_DELAY_MS);
     this.phase = 'checks';
     if (this.plan.steps.some(({ f }) => (membershipChanges as readonly string[]).includes(f))) {
       await membership.expectRoles();
       for (const learner of members.withRole('learner')) await membership.promote(learner);
     }
     await this.checkState();
-    if (options.isLive) return revokeLeases(scene, 0, this.requester.created);
+    if (options.isLive) return revokeLeases(execution, 0, this.requester.created);
     await this.background.assertKept(members.serving[0]!);
     this.history.check(this.model, this.isKnown);
     if (options.lastPhase === 'checks')
-      return scene.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
+      return execution.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
     this.phase = 'probes';
-    if (members.serving.length > 1 && scene.uses('leases') && !options.isKubernetes)
-      await probeRevocation(scene, members.serving, this.requester.created, this.contents);
-    await new Probes(scene, members, this.watches, options.limits).run();
+    if (members.serving.length > 1 && execution.uses('leases') && !options.isKubernetes)
+      await probeRevocation(execution, members.serving, this.requester.created, this.contents);
+    await new Probes(execution, members, this.watches, options.limits).run();
     await this.bulkLeases.assertExpired(members.serving);
-    scene.assertAlive();
+    execution.assertAlive();
   }
 
   private async checkState(): Promise<void> {
-    const { members, scene, options } = this;
-    for (const read of finalReads(scene, members, this.allKeys, this.requester.created))
+    const { members, execution, options } = this;
+    for (const read of finalReads(execution, members, this.allKeys, this.requester.created))
       if (this.model.isOn) await this.requester.sendAlone(read, true);
-    await this.checkWatches(!this.isDisturbed && !options.isLive && !scene.uses('auth', 'calls'));
+    await this.checkWatches(
+      !this.isDisturbed && !options.isLive && !execution.uses('auth', 'calls'),
+    );
     if (!options.isLive) await this.contents.assertAgreement(members.serving);
   }
 
   private async checkWatches(isCalm: boolean): Promise<void> {
-    const { scene, watches, model } = this;
+    const { execution, watches, model } = this;
     watches.read(true);
-    if (model.isOn) await checkWatches(scene, watches.all, model, isCalm, this.isKnown);
+    if (model.isOn) await checkWatches(execution, watches.all, model, isCalm, this.isKnown);
   }
 
-  private async endingOf(error: Error): Promise<Ending> {
+  private async endingOf(error: Error): Promise<CaseEnd> {
     if (isInternalError(error)) throw error;
     if (error instanceof Declined) return {};
     const own = error instanceof CaseFailure ? error : undefined;
     const ending = (await this.causeOf(own, own?.failure.crash ? 0 : EXIT_DELAY_MS)) ?? own;
     if (ending === undefined) return { doubt: error.message };
-    const doubt = this.scene.sender.leases.doubtAbout(ending.failure);
+    const doubt = this.execution.sender.leases.doubtAbout(ending.failure);
     return doubt === undefined ? this.failedBy(ending) : { doubt };
   }
 
@@ -404,20 +412,20 @@ class Case {
     error: CaseFailure | undefined,
     delayMs: number,
   ): Promise<CaseFailure | undefined> {
-    const { scene, members, model } = this;
+    const { execution, members, model } = this;
     try {
-      if (delayMs > 0) await scene.sleep(delayMs);
+      if (delayMs > 0) await execution.sleep(delayMs);
       // Members that judge permissions differently also diverge, but that is the effect.
       if (!error?.failure.step || isAboutPermissions(error.failure) || !model.isOn)
         return undefined;
       if (!this.options.isLive) {
         await this.contents.assertAgreement(members.serving);
-        await assertNoWriteMissing(scene, members, model, this.allKeys);
+        await assertNoWriteMissing(execution, members, model, this.allKeys);
       }
       // Unlike a mismatch with an adopted state, a violation of these rules proves itself.
       if (model.adoptedAt > 0) this.history.check(model, this.isKnown);
       const { failure, sinceMs, correct, untilMs } = error;
-      const kind = await kindOfMissedWrites(scene, model, failure);
+      const kind = await kindOfMissedWrites(execution, model, failure);
       return kind && new CaseFailure({ ...failure, kind }, sinceMs, correct, untilMs);
     } catch (cause) {
       if (!(cause instanceof CaseFailure)) return undefined;
@@ -427,11 +435,16 @@ class Case {
     }
   }
 
-  private failedBy({ failure, sinceMs, untilMs, correct }: Omit<CaseFailure, keyof Error>): Ending {
-    const { transcript } = this.scene.cluster;
-    const offence = failure.crash
-      ? offenceOfCrash(failure.crash)
+  private failedBy({
+    failure,
+    sinceMs,
+    untilMs,
+    correct,
+  }: Omit<CaseFailure, keyof Error>): CaseEnd {
+    const { transcript } = this.execution.cluster;
+    const observed = failure.crash
+      ? observedCrash(failure.crash)
       : { sinceMs, logText: failure.logText, correct };
-    return { failure, script: scriptOf(transcript, { ...offence, untilMs }) };
+    return { failure, script: scriptOf(transcript, { ...observed, untilMs }) };
   }
 }

@@ -11,7 +11,7 @@ import { LONG_TTL_SECONDS } from '../format/plan';
 import { CaseFailure } from './failure';
 import type { Members } from './members';
 import type { Requester } from './requester';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 import { allAlarms } from './sender';
 
 export const MARKED_KEY = 'marked';
@@ -19,7 +19,7 @@ export const MARK = 'a value as it was written';
 const ALTERED = 'a value as it was altered';
 
 /** Leaves the logs alone, since their checksums would keep the member from starting. */
-export async function alterMark({ cluster, names }: Scene, member: number): Promise<string> {
+export async function alterMark({ cluster, names }: Execution, member: number): Promise<string> {
   const directory = cluster.dataDirectory!(names[member]!);
   const altered: string[] = [];
   for (const file of await dataFiles(directory)) {
@@ -35,21 +35,21 @@ export async function alterMark({ cluster, names }: Scene, member: number): Prom
 
 /** If the member serves the altered value, its hash and each enabled check must show that. */
 export async function assertAlterationNoticed(
-  scene: Scene,
+  execution: Execution,
   { serving }: Members,
   requester: Requester,
   member: number,
   { corruptionChecks: checks, checksOften, compactsItself, retainedMs }: Limits,
 ): Promise<void> {
-  const read = await scene.sendPlanned(member, op.range(MARKED_KEY));
+  const read = await execution.sendPlanned(member, op.range(MARKED_KEY));
   if (read.type !== 'served' || (read.value as RangeOutput).kvs[0]?.value !== ALTERED) return;
-  const served = `${scene.names[member]} serves "${ALTERED}"`;
+  const served = `${execution.names[member]} serves "${ALTERED}"`;
   const missedBy = (check: string, expected: string) => {
     const kind = { ...kinds.silentSafeguard, failureTitle: `The ${check} missed an altered value` };
     return { kind, symptom: `safeguard:silent ${check}`, expected } as const;
   };
   const hashAt = async (one: number): Promise<number | undefined> => {
-    const reply = await scene.call(one, MaintenanceService.hashKv, { revision: 0n });
+    const reply = await execution.call(one, MaintenanceService.hashKv, { revision: 0n });
     return reply.type === 'served' ? reply.value.hash : undefined;
   };
   const hash = await hashAt(member);
@@ -71,8 +71,8 @@ export async function assertAlterationNoticed(
     if ((await requester.sendAlone({ step, member: serving[0]! })).type !== 'served') return;
   }
   const check = isPeriodic ? 'periodic corruption check' : 'check after a compaction';
-  await scene.expect(missedBy(check, 'the CORRUPT alarm'), async () => {
-    const list = await scene.call(serving[0]!, MaintenanceService.alarm, allAlarms);
+  await execution.expect(missedBy(check, 'the CORRUPT alarm'), async () => {
+    const list = await execution.call(serving[0]!, MaintenanceService.alarm, allAlarms);
     const alarms = list.type === 'served' ? list.value.alarms : [];
     return alarms.some(({ alarm }) => alarm === AlarmType.CORRUPT)
       ? undefined

@@ -4,7 +4,7 @@ import { kinds } from '../format/kinds';
 import { CaseFailure } from './failure';
 import { memberListAt } from './memberList';
 import type { Members } from './members';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 import type { Reply } from './reply';
 
 /** A change that does not apply to the cluster as it is now has no request. */
@@ -18,21 +18,21 @@ const DISCONNECT_MS = 500;
 
 /** With `isStrict`, the store must also reject the valid changes that would cost it its quorum. */
 export async function tryUnsafeChanges(
-  scene: Scene,
+  execution: Execution,
   members: Members,
   chosen: number,
   isStrict: boolean,
 ): Promise<void> {
   const { serving, faults } = members;
   const asked = serving.includes(chosen) ? chosen : serving[0];
-  const entries = asked === undefined ? [] : await entriesAt(scene, asked);
+  const entries = asked === undefined ? [] : await entriesAt(execution, asked);
   const own = entries[asked ?? 0];
   if (asked === undefined || own === undefined) return;
   const { peerURLs } = own;
   const other = entries.find((entry) => entry !== undefined && entry !== own);
   const learner = entries.find((entry) => entry?.isLearner);
   const makeLeader = (targetID: bigint) => () =>
-    scene.call(asked, MaintenanceService.moveLeader, { targetID });
+    execution.call(asked, MaintenanceService.moveLeader, { targetID });
   const voterCount = members.withRole('voter').length;
   // A paused or isolated member may still look connected.
   const isWeak =
@@ -40,54 +40,57 @@ export async function tryUnsafeChanges(
     serving.length < voterCount &&
     [...faults.keys()].every((one) => members.isDown(one));
   const peer = entries[serving.find((one) => one !== asked) ?? asked]!;
-  if (isWeak) await scene.sleep(DISCONNECT_MS);
-  scene.lines.push(`${scene.names[asked]}: membership changes that must be rejected`);
-  await assertRejected(scene, {
-    'add a taken peer URL': () => scene.call(asked, memberAdd, { peerURLs, isLearner: true }),
+  if (isWeak) await execution.sleep(DISCONNECT_MS);
+  execution.lines.push(`${execution.names[asked]}: membership changes that must be rejected`);
+  await assertRejected(execution, {
+    'add a taken peer URL': () => execution.call(asked, memberAdd, { peerURLs, isLearner: true }),
     'update to a taken peer URL':
-      other && (() => scene.call(asked, memberUpdate, { ID: other.ID, peerURLs })),
-    'update an unknown member': () => scene.call(asked, memberUpdate, unknown),
-    'remove an unknown member': () => scene.call(asked, memberRemove, unknown),
-    'promote an unknown member': () => scene.call(asked, memberPromote, unknown),
-    'promote a voter': () => scene.call(asked, memberPromote, own),
+      other && (() => execution.call(asked, memberUpdate, { ID: other.ID, peerURLs })),
+    'update an unknown member': () => execution.call(asked, memberUpdate, unknown),
+    'remove an unknown member': () => execution.call(asked, memberRemove, unknown),
+    'promote an unknown member': () => execution.call(asked, memberPromote, unknown),
+    'promote a voter': () => execution.call(asked, memberPromote, own),
     'make an unknown member the leader': makeLeader(unknown.ID),
     'make a learner the leader': learner && makeLeader(learner.ID),
     'add a voter without a quorum':
       isWeak &&
       2 * serving.length <= voterCount + 1 &&
-      (() => scene.call(asked, memberAdd, { ...unknown, isLearner: false })),
+      (() => execution.call(asked, memberAdd, { ...unknown, isLearner: false })),
     'remove a voter of the quorum':
       isWeak &&
       2 * (serving.length - 1) <= voterCount - 1 &&
-      (() => scene.call(asked, memberRemove, peer)),
+      (() => execution.call(asked, memberRemove, peer)),
   });
 }
 
 export async function promoteUnstarted(
-  scene: Scene,
+  execution: Execution,
   asked: number,
   learner: number,
 ): Promise<void> {
-  const entry = (await entriesAt(scene, asked))[learner];
-  await assertRejected(scene, {
+  const entry = (await entriesAt(execution, asked))[learner];
+  await assertRejected(execution, {
     'promote a learner that never started':
-      entry && (() => scene.call(asked, memberPromote, entry)),
+      entry && (() => execution.call(asked, memberPromote, entry)),
   });
 }
 
 /** Returns each member's entry in the list of the one that is asked. */
-async function entriesAt(scene: Scene, asked: number): Promise<readonly (Member | undefined)[]> {
-  const reply = await memberListAt(scene, asked);
+async function entriesAt(
+  execution: Execution,
+  asked: number,
+): Promise<readonly (Member | undefined)[]> {
+  const reply = await memberListAt(execution, asked);
   const list = reply.type === 'served' ? reply.value.members : [];
-  const urls = scene.names.map((name) => scene.cluster.peerUrl(name));
+  const urls = execution.names.map((name) => execution.cluster.peerUrl(name));
   return urls.map((url) => list.find(({ peerURLs }) => peerURLs.includes(url)));
 }
 
-async function assertRejected(scene: Scene, changes: Changes): Promise<void> {
+async function assertRejected(execution: Execution, changes: Changes): Promise<void> {
   for (const [change, send] of Object.entries(changes)) {
     const sinceMs = performance.now();
     if (!send || (await send()).type !== 'served') continue;
-    scene.lines.push(`${change} -> served`);
+    execution.lines.push(`${change} -> served`);
     const failure = {
       kind: { ...kinds.silentSafeguard, failureTitle: `The store agreed to ${change}` },
       symptom: `safeguard:${change}`,

@@ -13,7 +13,7 @@ import { describePlanned, withoutPadding } from '../format/traits';
 import { CaseFailure, type Failure } from './failure';
 import type { Model } from './model';
 import { objectOf } from './responses';
-import type { Scene } from './scene';
+import type { Execution } from './execution';
 import type { Watch } from './watches';
 
 /** A message lists only the last events, since a difference is at the end. */
@@ -21,7 +21,7 @@ const LISTED_MAX = 3;
 
 /** Waits for the events that are due, and ends the case if a watch has anything else. */
 export async function checkWatches(
-  scene: Scene,
+  execution: Execution,
   watches: readonly Watch[],
   model: Model,
   isCalm: boolean,
@@ -33,15 +33,15 @@ export async function checkWatches(
       const failure = failureOfWatch(watch, model);
       return failure?.isTimeout ? (other ?? failure) : (failure ?? other);
     };
-    await scene.problemAfterWait(
+    await execution.problemAfterWait(
       () => (failureOf()?.isTimeout ? 'late' : undefined),
-      scene.patienceMs / 2,
+      execution.patienceMs / 2,
     );
     const failure = failureOf();
-    const actual = `${scene.names[watch.stream.member]}, ${failure?.actual}`;
+    const actual = `${execution.names[watch.stream.member]}, ${failure?.actual}`;
     if (failure === undefined || isKnown(failure)) continue;
     const comparison = new Comparison(model.states[0]!.kv, watch, model);
-    throw new CaseFailure({ ...failure, actual }, watch.sentMs, comparison.correct(scene));
+    throw new CaseFailure({ ...failure, actual }, watch.sentMs, comparison.correct(execution));
   }
 }
 
@@ -128,7 +128,7 @@ class Comparison {
   }
 
   /** Returns what a script must observe, unless the client has ended the watch. */
-  correct({ sender }: Scene): Correct | undefined {
+  correct({ sender }: Execution): Correct | undefined {
     const { request, start, isUnwatched } = this.watch;
     if (isUnwatched) return undefined;
     const events = this.due.map(({ type, kv }) => {

@@ -17,7 +17,7 @@ import { FORGER, type Request, type StepOf } from '../format/plan';
 import { describePlanned } from '../format/traits';
 import type { Call } from './expected';
 import { Renewals } from './renewals';
-import { REQUEST_MS, type Scene } from './scene';
+import { REQUEST_MS, type Execution } from './execution';
 import type { Reply } from './reply';
 
 type WatchRequest = Extract<Request, { f: 'watch' }>;
@@ -63,12 +63,12 @@ export class Watches implements Disposable {
   private readonly streams = new Map<string, Stream>();
   private readonly renewals = new Map<string, Renewals>();
 
-  constructor(private readonly scene: Scene) {}
+  constructor(private readonly execution: Execution) {}
 
   /** Sends any request. If it is a watch, that stays open. */
   async send(call: Call, member: number, timeoutMs: number): Promise<Reply> {
     const { request, user } = call;
-    const { sender } = this.scene;
+    const { sender } = this.execution;
     if (request.f === 'renew') return this.renew(request, user, member, timeoutMs);
     if (request.f !== 'watch') return sender.send(call, member, timeoutMs);
     let token: string | undefined;
@@ -118,14 +118,14 @@ export class Watches implements Disposable {
       (one) => one === chosen || one.stream !== stream || one.isUnwatched,
     );
     // etcd's client, which Kubernetes uses, closes a stream with its last watch.
-    if (isLast && id === undefined && this.scene.sender.isKubernetes) {
+    if (isLast && id === undefined && this.execution.sender.isKubernetes) {
       stream.hasEnded = true;
       stream.call.close();
     } else stream.call.cancel(watchId);
     const watch = this.all.findLast((one) => one.stream === chosen.stream && one.id === watchId);
     if (watch === undefined) return;
     watch.isUnwatched = true;
-    this.scene.lines.push(`cancel: ${describePlanned(watch.request)}`);
+    this.execution.lines.push(`cancel: ${describePlanned(watch.request)}`);
   }
 
   close(name?: string): void {
@@ -149,7 +149,7 @@ export class Watches implements Disposable {
     endpoint: number,
     timeoutMs: number,
   ): Promise<Reply> {
-    const { sender } = this.scene;
+    const { sender } = this.execution;
     const { stream, requireLeader = false } = request.value;
     const token = sender.logsIn ? await sender.validToken(user, endpoint, timeoutMs) : undefined;
     const key = `${endpoint} ${token} ${stream}`;
@@ -164,7 +164,7 @@ export class Watches implements Disposable {
     request: WatchRequest,
     options: RequestOptions,
   ): Promise<RequestOutcome<object>> {
-    const { namespace, isKubernetes } = this.scene.sender;
+    const { namespace, isKubernetes } = this.execution.sender;
     const { toStore } = namespace;
     const value = isKubernetes ? await this.asKubernetesSends(request, options) : request.value;
     const stream = this.streamFor(options, request.value);
@@ -208,7 +208,7 @@ export class Watches implements Disposable {
   ): Promise<WatchRequest['value']> {
     const read = value.revision
       ? undefined
-      : await this.scene.sendPlanned(endpoint, op.range('objects'));
+      : await this.execution.sendPlanned(endpoint, op.range('objects'));
     return {
       ...value,
       prevKv: value.prevKv === true || !value.progressNotify,
@@ -218,7 +218,7 @@ export class Watches implements Disposable {
 
   private streamFor(
     { endpoint: member = 0, token }: RequestOptions,
-    { stream: name, requireLeader = this.scene.sender.isKubernetes }: WatchRequest['value'],
+    { stream: name, requireLeader = this.execution.sender.isKubernetes }: WatchRequest['value'],
   ): Stream {
     const key = `${member} ${token} ${name}`;
     const open = this.streams.get(key);
@@ -232,7 +232,7 @@ export class Watches implements Disposable {
       },
     };
     const options = { endpoint: member, requireLeader, ...(token !== undefined && { token }) };
-    const call = this.scene.sender.client.watch(handlers, options);
+    const call = this.execution.sender.client.watch(handlers, options);
     const audit = new WatchAudit();
     const stream: Stream = { name, audit, member, call, creations: [], hasEnded: false };
     this.streams.set(key, stream);
@@ -241,13 +241,13 @@ export class Watches implements Disposable {
 
   /** A watch may start right after the revision before the plan, so 0 is a real revision here. */
   private revisionOf(inStore = 0n): number {
-    return fromInt64(inStore) - this.scene.sender.namespace.toStore.revision!(0);
+    return fromInt64(inStore) - this.execution.sender.namespace.toStore.revision!(0);
   }
 
   private receive(stream: Stream, response: WatchResponse): void {
     stream.audit.observe(response);
     if (response.created) return stream.creations.shift()?.(response);
-    const { fromStore } = this.scene.sender.namespace;
+    const { fromStore } = this.execution.sender.namespace;
     const { watchId, events, canceled, cancelReason, compactRevision, header } = response;
     for (const watch of this.all) {
       const isAddressed = watch.stream === stream && [-1n, watch.id].includes(watchId);

@@ -24,7 +24,7 @@ import {
 } from './activities';
 
 /** A fault as it was injected. */
-interface Hit {
+interface InjectedFault {
   readonly fault: FaultAtCall;
   readonly state: BuiltState | undefined;
 }
@@ -141,7 +141,7 @@ async function injectInto(
   fault: FaultAtCall,
   { activity, model }: { readonly activity: ActivityName; readonly model: DiskModel },
   work: () => Promise<unknown>,
-): Promise<Hit | undefined> {
+): Promise<InjectedFault | undefined> {
   const { stage } = testbed;
   const { cluster, random } = stage;
   const { f, afterMs = 0 } = fault;
@@ -158,7 +158,7 @@ async function injectInto(
         ? `${name} is about to ${call} ${file}, and gets ${faultsAtCalls[f].description} there`
         : `the disk of ${name} delays the syncs of a change`,
     );
-  const injected = (built: BuiltState | undefined): Hit => {
+  const injected = (built: BuiltState | undefined): InjectedFault => {
     if (built) stage.noteFault(`cut the power of ${name}; ${built.description}`);
     return { fault: withState(fault, built ? [built] : []), state: built };
   };
@@ -206,7 +206,7 @@ export async function runAttempt(
 ): Promise<StepOutcome> {
   const { cluster, names } = testbed.stage;
   const { activity: name, first, second } = attempt;
-  const hits: (Hit | undefined)[] = [];
+  const hits: (InjectedFault | undefined)[] = [];
   const recovery = new Set<string>();
   let stopTracing: (() => void) | undefined;
   requireFor(testbed, attempt);

@@ -7,21 +7,21 @@ import { findingKinds } from '../../../models';
 import { op } from '../../../src/history';
 import { kinds } from '../format/kinds';
 import type { Plan } from '../format/plan';
-import type { RunOptions } from '../execute/ground';
+import type { RunOptions } from '../execute/executor';
 import { findingOfDefect } from './results';
 import { Search } from './search';
-import { stubGround } from './testing';
+import { stubExecutor } from './testing';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-backlog-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const small = stubGround(({ f }) => (f === 'range' ? 'small' : undefined), {
+const small = stubExecutor(({ f }) => (f === 'range' ? 'small' : undefined), {
   kind: kinds.wrongResponse,
 });
-const severe = stubGround(({ f }) => (f === 'delete' ? 'severe' : undefined), {
+const severe = stubExecutor(({ f }) => (f === 'delete' ? 'severe' : undefined), {
   kind: findingKinds.lost,
 });
-const ground = {
+const executor = {
   run: (plan: Plan, options: RunOptions) =>
     (plan.steps.some(({ f }) => f === 'delete') ? severe : small).run(plan, options),
 };
@@ -32,7 +32,7 @@ function searchWith(mayShrink: (hasDoneSlice: boolean) => boolean, signal: Abort
   const last = (number: number) => (number === 5 ? op.delete('a') : op.range('a'));
   return new Search({
     findingOf: findingOfDefect,
-    ground,
+    executor,
     choose: (number) => ({ plan: { cluster: { members: 1 }, steps: [...puts, last(number)] } }),
     cases: 30,
     sizes: [1],

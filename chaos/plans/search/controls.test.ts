@@ -7,7 +7,7 @@ import { offeredFlags } from '../format/flags';
 import type { Step } from '../format/plan';
 import { access } from '../draw/requests';
 import { isAccepted, runControls, withControls } from './controls';
-import { stubGround, type StubDefect } from './testing';
+import { stubExecutor, type StubDefect } from './testing';
 
 const scope: Scope = {
   features: new Map([1, 3].map((size) => [size, featureNames])),
@@ -42,10 +42,10 @@ function controlsOf(
     failures,
   } as const;
   const { signal } = new AbortController();
-  const ground = stubGround(defect, {}, doubt);
+  const executor = stubExecutor(defect, {}, doubt);
   return runControls(
     { plan: { cluster: { members: 1 }, steps }, shows },
-    { ground, scope, signal, ...options },
+    { executor, scope, signal, ...options },
   );
 }
 

@@ -27,16 +27,16 @@ import { access } from '../draw/requests';
 import { without } from '../format/shapes';
 import { describePlanned } from '../format/traits';
 import type { CaseResult } from '../execute/caseResult';
-import type { Ground } from '../execute/ground';
+import type { Executor } from '../execute/executor';
 import { runCase, type CaseOptions } from '../execute/runCase';
-import type { Scene } from '../execute/scene';
+import type { Execution } from '../execute/execution';
 import { isAnswer } from '../execute/reply';
 import type { Counterexample } from '../triage/defects';
 import { replayOnce, type Replayed } from '../triage/replay';
 import { observeOutage } from './outage';
 
 export interface ControlOptions {
-  readonly ground: Ground;
+  readonly executor: Executor;
   readonly scope: Scope;
   readonly signal: AbortSignal;
   /** Gets every other failure of these runs. */
@@ -129,11 +129,11 @@ class ControlRuns {
   }
 
   private async replay(plan: Plan, runner = runToRest): Promise<Replayed | undefined> {
-    const { ground, scope, signal, onOther } = this.options;
+    const { executor, scope, signal, onOther } = this.options;
     const fitted = fittedOrReason(plan, scope);
     if (typeof fitted === 'string' || signal.aborted) return undefined;
     const run = (): Promise<Replayed> =>
-      replayOnce(ground, fitted, this.shows, { runner, ...(onOther && { onOther }) });
+      replayOnce(executor, fitted, this.shows, { runner, ...(onOther && { onOther }) });
     return unlessAborted(beside(run), signal);
   }
 
@@ -157,9 +157,9 @@ class ControlRuns {
   private async effectOfCrash(): Promise<Controls> {
     const { enlarged } = this;
     let outage: Outage | undefined;
-    const runner: typeof runCase = async (plan, scene, options) => {
-      const result = await runToRest(plan, scene, options);
-      if (result.failure?.crash) outage = await observeOutage(scene, this.options.signal);
+    const runner: typeof runCase = async (plan, execution, options) => {
+      const result = await runToRest(plan, execution, options);
+      if (result.failure?.crash) outage = await observeOutage(execution, this.options.signal);
       return result;
     };
     const onThreeMembers = enlarged && (await this.recurs(enlarged, runner));
@@ -227,11 +227,17 @@ class ControlRuns {
 }
 
 /** Runs a case, which passes only if all members still respond: an exit may be noticed late. */
-async function runToRest(plan: Plan, scene: Scene, options: CaseOptions): Promise<CaseResult> {
-  const result = await runCase(plan, scene, options);
+async function runToRest(
+  plan: Plan,
+  execution: Execution,
+  options: CaseOptions,
+): Promise<CaseResult> {
+  const result = await runCase(plan, execution, options);
   if (result.failure !== undefined || result.doubt !== undefined) return result;
-  const read = op.range(scene.sender.client.healthKey);
-  const replies = await Promise.all(scene.names.map((_, member) => scene.send(member, read)));
+  const read = op.range(execution.sender.client.healthKey);
+  const replies = await Promise.all(
+    execution.names.map((_, member) => execution.send(member, read)),
+  );
   return replies.every(isAnswer) ? result : { ...result, doubt: 'a member did not respond' };
 }
 

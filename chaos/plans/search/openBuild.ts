@@ -7,14 +7,14 @@ import { isInternalError } from '../../../src/base/helpers/internalError';
 import { UsageError } from '../../../src/base/runtime/command/usageError';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { runTest, type MakeCluster } from '../../stage';
-import { Ground } from '../execute/ground';
+import { Executor } from '../execute/executor';
 import { survey, type Survey } from '../draw/survey';
 import { makeTarget, withoutUsers, type TargetChoice } from '../../cluster/targets/makeTarget';
 
 export interface OpenedBuild extends Survey {
   readonly report: TargetReport;
   /** Returns a runner of plans that stops at this signal. It may run a variant of the build. */
-  readonly groundUntil: (signal: AbortSignal, variant?: TargetChoice) => Ground;
+  readonly executorUntil: (signal: AbortSignal, variant?: TargetChoice) => Executor;
 }
 
 export interface BuildOptions {
@@ -53,14 +53,14 @@ export async function openBuild(choice: TargetChoice, options: BuildOptions): Pr
   if (run.stop !== undefined) throw run.stop.error;
   const { scope, ...store } = run.result;
   const { target: name, how, memberCount } = run.target.description;
-  let groundCount = 0;
+  let executorCount = 0;
   return {
     report: report ?? { name, how, memberCount },
     ...run.result,
-    groundUntil: (stop, variant = choice) => {
+    executorUntil: (stop, variant = choice) => {
       setMaxListeners(0, stop);
-      const place = { directory: join(directory, String(++groundCount)), signal: stop };
-      return new Ground({
+      const place = { directory: join(directory, String(++executorCount)), signal: stop };
+      return new Executor({
         ...store,
         ...scope,
         ...place,

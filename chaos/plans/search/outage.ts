@@ -7,7 +7,7 @@ import { waitForService } from '../../time/service';
 import { TargetError } from '../../cluster/targets/target';
 import { hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause } from '../../time/wait';
-import type { Scene } from '../execute/scene';
+import type { Execution } from '../execute/execution';
 import { isAnswer } from '../execute/reply';
 
 /** A state that is not reached in this time stays unknown. */
@@ -16,9 +16,9 @@ const LIMIT_MS = 10_000;
 const EXIT_DELAY_MS = 300;
 
 /** Restarts the crashed members, so the case must be over. @throws if the run is stopped. */
-export async function observeOutage(scene: Scene, signal: AbortSignal): Promise<Outage> {
-  const { cluster, names } = scene;
-  const { client } = scene.sender;
+export async function observeOutage(execution: Execution, signal: AbortSignal): Promise<Outage> {
+  const { cluster, names } = execution;
+  const { client } = execution.sender;
   const exitCount = (): number => cluster.unexpectedExits().length;
   const hasCrashed = (name: string): boolean =>
     cluster.unexpectedExits().some(({ member }) => member === name);
@@ -32,7 +32,7 @@ export async function observeOutage(scene: Scene, signal: AbortSignal): Promise<
     const probe = async (name: string, timeoutMs: number): Promise<string | undefined> => {
       if (isExcused(name)) return undefined;
       const member = names.indexOf(name);
-      if (isAnswer(await scene.send(member, op.range(client.healthKey), timeoutMs))) return;
+      if (isAnswer(await execution.send(member, op.range(client.healthKey), timeoutMs))) return;
       client.reconnect(member);
       return name;
     };

@@ -34,7 +34,7 @@ import {
 } from '../format/traits';
 import { titleOf } from '../execute/titles';
 import { marksOf } from '../triage/conditions';
-import { signsOf, type Counterexample, type Defect } from '../triage/defects';
+import { factsOfDefect, type Counterexample, type Defect } from '../triage/defects';
 import { runControls, withControls, type ControlOptions } from './controls';
 import { needsOf } from './needs';
 import type { Search } from './search';
@@ -134,7 +134,7 @@ export function detailsOf(defect: Defect): FindingDetails {
 
 /** Returns what a run of the defect's plan looks for. */
 function shownBy(defect: Defect, { signature, title }: Finding): Shown {
-  return { signature, title, ...signsOf(defect) };
+  return { signature, title, ...factsOfDefect(defect) };
 }
 
 export function controlsOf(

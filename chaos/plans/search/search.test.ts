@@ -11,13 +11,13 @@ import { offeredFlags } from '../format/flags';
 import type { Plan, Step } from '../format/plan';
 import { readPlan } from '../format/planFile';
 import type { Failure } from '../execute/failure';
-import type { Ground } from '../execute/ground';
+import type { Executor } from '../execute/executor';
 import type { Defect as Found } from '../triage/defects';
 import type { Budget } from '../triage/investigation';
 import { findingOfDefect, resultsOf } from './results';
 import { drawing, Search } from './search';
 import { shrinkPlan } from '../shrink/shrinkPlan';
-import { after, stubGround, type StubDefect as Defect } from './testing';
+import { after, stubExecutor, type StubDefect as Defect } from './testing';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-search-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -37,10 +37,10 @@ async function searchWith(
   spareCases = 0,
 ) {
   const { signal } = new AbortController();
-  const ground = stubGround(defect, changes, doubt);
+  const executor = stubExecutor(defect, changes, doubt);
   const search: Search = new Search({
     findingOf: findingOfDefect,
-    ground,
+    executor,
     choose: drawing(plans(scope), new Random('1')),
     sizes: [1, 3],
     cases: 60,
@@ -72,7 +72,7 @@ it('a crash that only a shrinking attempt shows is reported too', async () => {
     step.f === 'hashKv' ? (before.length > 0 ? 'after a step' : 'alone') : undefined;
   const search = new Search({
     findingOf: findingOfDefect,
-    ground: stubGround(crashing, { crash }),
+    executor: stubExecutor(crashing, { crash }),
     choose: () => ({
       plan: { cluster: { members: 1 }, steps: [{ f: 'status' }, { f: 'hashKv' }] },
     }),
@@ -176,10 +176,10 @@ describe('a failure whose retries do not finish', () => {
   /** Only the first run of the store reaches a verdict, which is a failure. */
   function failingOnce(needsRepeat: boolean, ending: 'stop' | 'doubt'): Search {
     const stop = new AbortController();
-    const failing = stubGround(() => 'once', { needsRepeat });
-    const doubtful = stubGround(() => undefined, {}, 'no start');
+    const failing = stubExecutor(() => 'once', { needsRepeat });
+    const doubtful = stubExecutor(() => undefined, {}, 'no start');
     let runCount = 0;
-    const run: Ground['run'] = (...given) => {
+    const run: Executor['run'] = (...given) => {
       if (++runCount === 1) return failing.run(...given);
       if (ending === 'doubt') return doubtful.run(...given);
       stop.abort();
@@ -187,7 +187,7 @@ describe('a failure whose retries do not finish', () => {
     };
     return new Search({
       findingOf: findingOfDefect,
-      ground: { run },
+      executor: { run },
       choose: () => ({ plan }),
       sizes: [1],
       cases: 1,
@@ -230,7 +230,7 @@ describe('a failure whose budget is spent', () => {
   const searchWithin = (budget: Partial<Budget>, onRun?: () => void) =>
     new Search({
       findingOf: findingOfDefect,
-      ground: stubGround(after('kill', 'compact'), {}, undefined, onRun),
+      executor: stubExecutor(after('kill', 'compact'), {}, undefined, onRun),
       choose: () => ({ plan }),
       sizes: [1],
       cases: 1,

@@ -152,8 +152,8 @@ export class Search {
     let hasFailed = false;
     const onFailure = (found: Counterexample): void => {
       // A wrong header or code is not what the plan is about, unless its last step shows it.
-      const isAside = found.phase !== 'steps' || found.plan.steps.length < plan.steps.length;
-      if (isAside && isOfEnvelope(found.failure.symptom)) return;
+      const isSecondary = found.phase !== 'steps' || found.plan.steps.length < plan.steps.length;
+      if (isSecondary && isOfEnvelope(found.failure.symptom)) return;
       if (!hasFailed) onFirst?.(found);
       hasFailed = true;
       triage.add(found, origin);
@@ -240,7 +240,7 @@ export class Search {
   private async measureNew(): Promise<void> {
     const { measure, turn } = this.options;
     const onOther = (found: Counterexample): void =>
-      this.triage.addAside(found, { caseNumber: 0, isProven: true });
+      this.triage.addSecondary(found, { caseNumber: 0, isProven: true });
     for (const defect of this.defects) {
       const isDone = defect.knownBy === 'build' || this.controls.has(defect.planFile);
       if (measure === undefined || isDone) continue;

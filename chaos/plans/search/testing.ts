@@ -4,7 +4,7 @@ import type { Plan, Step } from '../format/plan';
 import { featuresOfStep } from '../format/traits';
 import type { CaseResult } from '../execute/caseResult';
 import type { Failure } from '../execute/failure';
-import type { Ground, RunOptions } from '../execute/ground';
+import type { Executor, RunOptions } from '../execute/executor';
 
 /** Returns the name of the rule that the last step breaks, given those before it. */
 export type StubDefect = (step: Step, before: readonly Step[], plan: Plan) => string | undefined;
@@ -14,12 +14,12 @@ export const after =
   (step, before) =>
     step.f === then && before.some(({ f }) => f === first) ? `${then} after ${first}` : undefined;
 
-export function stubGround(
+export function stubExecutor(
   defect: StubDefect,
   changes: Partial<Failure> = {},
   doubt?: string,
   onRun?: () => void,
-): Ground {
+): Executor {
   const run = (plan: Plan, { isKnown }: RunOptions): Promise<CaseResult> => {
     onRun?.();
     const used = new Set<ReturnType<typeof featuresOfStep>[number]>();
@@ -48,5 +48,5 @@ export function stubGround(
     }
     return Promise.resolve({ ...result, ...(doubt !== undefined && { doubt }) });
   };
-  return { run } as Ground;
+  return { run } as Executor;
 }

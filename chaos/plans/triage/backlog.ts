@@ -1,7 +1,7 @@
 /** The failures that wait for the triage, and the order in which it examines them. */
 import { rankOf } from '../../../models/check';
 import type { Failure } from '../execute/failure';
-import type { Origin } from './asides';
+import type { Origin } from './secondaryFailures';
 import { formIn } from './comparison';
 import type { Counterexample } from './defects';
 import type { StoredDefect } from './stored';

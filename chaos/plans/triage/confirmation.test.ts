@@ -1,5 +1,5 @@
 /** Tests what a series of reruns proves. */
-import { standingOf, type Recurrence } from './confirmation';
+import { confirmationStateOf, type Recurrence } from './confirmation';
 
 it.each<[readonly Recurrence[], string]>([
   [[], 'again'],
@@ -10,6 +10,6 @@ it.each<[readonly Recurrence[], string]>([
   [[false, false, true, true], 'dismissed'],
   [[true, undefined, false], 'dismissed'],
   [[false, true, undefined, undefined], 'open'],
-])('the reruns %j of an outage with two tries give %s', (recurrences, standing) => {
-  expect(standingOf({ reruns: ['again', 'alone'], triesMax: 2 }, recurrences)).toBe(standing);
+])('the reruns %j of an outage with two tries give %s', (recurrences, state) => {
+  expect(confirmationStateOf({ reruns: ['again', 'alone'], triesMax: 2 }, recurrences)).toBe(state);
 });

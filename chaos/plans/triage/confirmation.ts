@@ -16,7 +16,7 @@ export interface Confirmation {
 }
 
 /** What the reruns of a failure have shown, or which one is needed next. */
-export type Standing = Confirmation['outcome'] | Rerun;
+export type ConfirmationState = Confirmation['outcome'] | Rerun;
 
 /** Whether a rerun had the failure; undefined if it had no verdict. */
 export type Recurrence = boolean | undefined;
@@ -52,7 +52,10 @@ export function proofFor(failure: Failure, isPatient = false): Proof {
   return isOutage ? proofs.outageOfPlan : proofs.twice;
 }
 
-export function standingOf(proof: Proof, recurrences: readonly Recurrence[]): Standing {
+export function confirmationStateOf(
+  proof: Proof,
+  recurrences: readonly Recurrence[],
+): ConfirmationState {
   let start = 0;
   for (const rerun of proof.reruns) {
     const tries = recurrences.slice(start, start + proof.triesMax);
@@ -63,16 +66,16 @@ export function standingOf(proof: Proof, recurrences: readonly Recurrence[]): St
   return 'confirmed';
 }
 
-/** Makes the reruns of a proof. A caller that cannot wait for them asks `standingOf` instead. */
+/** Makes the reruns of a proof. A caller that cannot wait for them asks `confirmationStateOf` instead. */
 export async function confirm(
   proof: Proof,
   run: (rerun: Rerun) => Promise<Recurrence>,
 ): Promise<Confirmation> {
   const recurrences: Recurrence[] = [];
   for (;;) {
-    const standing = standingOf(proof, recurrences);
-    if (standing !== 'again' && standing !== 'alone')
-      return { outcome: standing, replays: recurrences.reduce(withRun, noRuns) };
-    recurrences.push(await run(standing));
+    const state = confirmationStateOf(proof, recurrences);
+    if (state !== 'again' && state !== 'alone')
+      return { outcome: state, replays: recurrences.reduce(withRun, noRuns) };
+    recurrences.push(await run(state));
   }
 }

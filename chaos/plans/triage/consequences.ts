@@ -3,7 +3,7 @@
  * regression fails the run anyway, so a few runs are enough, and the failure may do worse harm.
  */
 import { without } from '../format/shapes';
-import { signsOf, type Counterexample, type Defect, type Signs } from './defects';
+import { factsOfDefect, type Counterexample, type Defect, type DefectFacts } from './defects';
 import type { Investigation } from './investigation';
 import { failsOn } from './otherBuild';
 import { passesNeeded } from './rates';
@@ -11,7 +11,7 @@ import type { Runner } from './replay';
 import { hasTriggerOf, runWithout, type Experiment } from './sameness';
 
 /** Whether a failure has the whole trigger of a regression. A panic is a finding of its own. */
-export function mayFollowFrom(cause: Signs, found: Counterexample): boolean {
+export function mayFollowFrom(cause: DefectFacts, found: Counterexample): boolean {
   if (cause.trigger === undefined || found.failure.crash?.isPanic) return false;
   return hasTriggerOf(without(cause, 'category'), cause.trigger, found);
 }
@@ -24,7 +24,7 @@ export async function regressionBehind(
   experiment: Omit<Experiment, 'passCount' | 'run'>,
 ): Promise<Defect | undefined> {
   for (const regression of regressions) {
-    if (!mayFollowFrom(signsOf(regression), work.found)) continue;
+    if (!mayFollowFrom(factsOfDefect(regression), work.found)) continue;
     if (work.builds === undefined && (await failsOn(baseline, work.found)) !== false) break;
     if (work.replays.runs === 0) await work.confirm();
     if (work.outcome !== 'confirmed' || work.replays.failures === 0) break;

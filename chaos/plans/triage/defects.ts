@@ -50,9 +50,11 @@ export interface Defect extends Counterexample {
 }
 
 /** What a plan file says about its defect, apart from its name. */
-export type Signs = Omit<Shown, 'signature' | 'title'>;
+export type DefectFacts = Omit<Shown, 'signature' | 'title'>;
 
-export function signsOf(defect: Omit<Defect, 'caseNumber' | 'seconds' | 'planFile'>): Signs {
+export function factsOfDefect(
+  defect: Omit<Defect, 'caseNumber' | 'seconds' | 'planFile'>,
+): DefectFacts {
   const { failure, replays, phase, isMinimal, trigger, tried } = defect;
   const { symptom, crash, kind } = failure;
   return {

@@ -212,7 +212,7 @@ export class Investigation {
           ...options,
           recurrence: (one, other) => this.failingRun(other, passesNeeded(replays), one),
           failuresOf: (other) => options.runs.failuresOf(other),
-          isFamiliar: options.runs.isFamiliar,
+          hasKnownSymptom: options.runs.hasKnownSymptom,
         },
       ),
     );

@@ -7,14 +7,14 @@ import type { Counterexample } from './defects';
 import type { Budget } from './investigation';
 import type { OtherBuild } from './otherBuild';
 import type { RegisterOptions } from './register';
-import type { Familiar } from './replay';
+import type { KnownSymptoms } from './replay';
 import type { RunsOptions } from './runs';
 
 export interface TriageOptions
-  extends ShrinkLimits, RegisterOptions, Pick<RunsOptions, 'ground' | 'mayReuse' | 'signal'> {
+  extends ShrinkLimits, RegisterOptions, Pick<RunsOptions, 'executor' | 'mayReuse' | 'signal'> {
   /** The build with which this one is compared. Default none. */
   readonly otherBuild?: OtherBuild | undefined;
-  /** Default: the cases run on `ground`, like all other plans. */
+  /** Default: the cases run on `executor`, like all other plans. */
   readonly runCase?: RunCase | undefined;
   /** Where the plans and logs of defects are kept. */
   readonly directory: string;
@@ -35,9 +35,9 @@ export interface TriageOptions
 
 export type Priority = 'decisive' | 'worst' | 'usual';
 
-/** Runs a case, which goes on after failures with the `familiar` symptoms. */
+/** Runs a case, which goes on after failures with the `knownSymptoms` symptoms. */
 export type RunCase = (
   plan: Plan,
-  familiar: Familiar,
+  knownSymptoms: KnownSymptoms,
   onFailure: (found: Counterexample) => void,
 ) => Promise<CaseResult>;

@@ -10,7 +10,7 @@ import { unrunCase } from '../execute/caseResult';
 import type { Failure } from '../execute/failure';
 import { findingOfDefect } from '../search/results';
 import { Search } from '../search/search';
-import { stubGround, type StubDefect } from '../search/testing';
+import { stubExecutor, type StubDefect } from '../search/testing';
 import type { Runner } from './replay';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-builds-'));
@@ -37,10 +37,10 @@ async function compare(
   const old: Runner =
     baseline === 'no verdict'
       ? { run: () => Promise.resolve(unrunCase('no start')) }
-      : stubGround(baseline, failure, undefined, () => runs.baseline++);
+      : stubExecutor(baseline, failure, undefined, () => runs.baseline++);
   const search = new Search({
     findingOf: findingOfDefect,
-    ground: stubGround(target, failure, undefined, () => runs.target++),
+    executor: stubExecutor(target, failure, undefined, () => runs.target++),
     otherBuild: {
       run: (plan, options) => old.run(plan, options),
       isAccepted,

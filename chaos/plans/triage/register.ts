@@ -9,11 +9,11 @@ import { planText, writePlan } from '../format/planFile';
 import type { Failure } from '../execute/failure';
 import { titleOf } from '../execute/titles';
 import { conditionsOf, marksOf, meetsAll } from './conditions';
-import { signsOf, type Counterexample, type Defect } from './defects';
+import { factsOfDefect, type Counterexample, type Defect } from './defects';
 import type { EarlierDefects } from './earlier';
 import type { Result } from './investigation';
 import { noRuns } from './rates';
-import { isSought, type Familiar } from './replay';
+import { isSought, type KnownSymptoms } from './replay';
 import { hasTriggerOf, isIdentical, mayBeFormOf } from './sameness';
 import type { StoredDefect } from './stored';
 import { mayFollowFrom } from './consequences';
@@ -70,7 +70,7 @@ export class Register {
     return [...this.defects, ...this.shared, ...present.flatMap(({ defect }) => defect ?? [])];
   }
 
-  get symptoms(): Familiar {
+  get symptoms(): KnownSymptoms {
     const symptomOf = ({ failure }: Result): string => failure.symptom;
     const old = [
       ...this.all.filter(({ knownBy }) => knownBy).map(symptomOf),
@@ -94,7 +94,8 @@ export class Register {
    * `mayBeRegression`, only an identical defect or a regression can stand for it.
    */
   countsAgain(found: Counterexample, hasTime = false, mayBeRegression = false): boolean {
-    const isSame = (one: Result): boolean => isIdentical(signsOf(one), found.failure, one.failure);
+    const isSame = (one: Result): boolean =>
+      isIdentical(factsOfDefect(one), found.failure, one.failure);
     // The run fails in any case, so its time is better spent on other symptoms.
     const mayBeSame = (one: Result): boolean =>
       !one.trigger && !one.failure.crash && one.failure.symptom === found.failure.symptom;
@@ -213,7 +214,7 @@ export class Register {
     const { signature, title, situation } = stored.shows;
     stored.defect = defect;
     stored.plan = defect.plan;
-    stored.shows = { signature, title, ...(situation && { situation }), ...signsOf(defect) };
+    stored.shows = { signature, title, ...(situation && { situation }), ...factsOfDefect(defect) };
   }
 
   findingOf(result: Result): Finding {
@@ -226,13 +227,15 @@ export class Register {
     const { runs, failures } = defect.replays;
     if (runs > 0 && failures === 0 && length < UNREPEATED_PLANS_MAX) return true;
     const isSettled =
-      isFinished(defect) && isIdentical(signsOf(defect), found.failure, defect.failure);
+      isFinished(defect) && isIdentical(factsOfDefect(defect), found.failure, defect.failure);
     return hasTime && recheckedSightings.includes(length) && !isSettled;
   }
 
   private hasConsequenceLike(regression: Defect, found: Counterexample): boolean {
     const symptoms = this.consequences.get(regression) ?? [];
-    return symptoms.includes(found.failure.symptom) && mayFollowFrom(signsOf(regression), found);
+    return (
+      symptoms.includes(found.failure.symptom) && mayFollowFrom(factsOfDefect(regression), found)
+    );
   }
 
   private failsRun(defect: Defect): boolean {
@@ -327,9 +330,9 @@ function isFinished({ plan, replays }: Result): boolean {
 
 /** Whether a failure has the symptom of a defect, and all that the defect is known to need. */
 function resembles(defect: Result, found: Counterexample): boolean {
-  const signs = signsOf(defect);
-  if (isIdentical(signs, found.failure, defect.failure)) return true;
-  if (!isSought(signs, found.failure) || !mayBeFormOf(signs, found.failure)) return false;
+  const facts = factsOfDefect(defect);
+  if (isIdentical(facts, found.failure, defect.failure)) return true;
+  if (!isSought(facts, found.failure) || !mayBeFormOf(facts, found.failure)) return false;
   const { plan, trigger, failure } = defect;
   if (failure.crash?.line !== found.failure.crash?.line) return false;
   const isTelling =
@@ -343,5 +346,5 @@ function explains(defect: Result, other: Result): boolean {
   if (!isRegression(defect) && defect.builds?.outcome !== other.builds?.outcome) return false;
   if (resembles(defect, other)) return true;
   if (trigger === undefined || !isFinished(other) || other.failure.crash) return false;
-  return hasTriggerOf(signsOf(defect), trigger, other);
+  return hasTriggerOf(factsOfDefect(defect), trigger, other);
 }

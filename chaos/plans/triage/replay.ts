@@ -1,17 +1,18 @@
 /** Runs a plan for the triage, and says whether it showed the failure that is sought. */
-import { isSameSite } from '../../stage/checks/crash';
+import { isSameLocation } from '../../stage/checks/crash';
 import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
 import { planAsRun, type CaseResult } from '../execute/caseResult';
 import type { Failure } from '../execute/failure';
-import type { Ground, RunOptions } from '../execute/ground';
+import type { Executor, RunOptions } from '../execute/executor';
 import { conditionsOfStep } from './conditions';
-import type { Counterexample, Signs } from './defects';
+import type { Counterexample, DefectFacts } from './defects';
 
 /** Real clusters, or a simulated store. The triage reaches a store only through this. */
-export type Runner = Pick<Ground, 'run'>;
+export type Runner = Pick<Executor, 'run'>;
 
-export type Sought = Pick<Signs, 'symptom' | 'crash' | 'phase'> & Pick<Failure, 'step'>;
+export type FailurePattern = Pick<DefectFacts, 'symptom' | 'crash' | 'phase'> &
+  Pick<Failure, 'step'>;
 
 export interface ReplayOptions extends Omit<RunOptions, 'isKnown'> {
   /** Whether the run goes on after another failure, if it can. Default: it always does. */
@@ -34,18 +35,18 @@ export function hasFailed({ found, doubt }: Replayed): boolean | undefined {
   return doubt === undefined ? found !== undefined : undefined;
 }
 
-export function isSought({ symptom, crash }: Sought, failure: Failure): boolean {
+export function isSought({ symptom, crash }: FailurePattern, failure: Failure): boolean {
   if (symptom === failure.symptom) return true;
   // The plan of an earlier release has another symptom for its panic, and no caller.
   const isOld = crash !== undefined && crash.caller === undefined;
-  return isOld && failure.crash?.isPanic === true && isSameSite(crash, failure.crash);
+  return isOld && failure.crash?.isPanic === true && isSameLocation(crash, failure.crash);
 }
 
 /** The symptoms that a search has met, and those of them that belong to no new defect. */
-export type Familiar = Readonly<Record<'all' | 'old', readonly string[]>>;
+export type KnownSymptoms = Readonly<Record<'all' | 'old', readonly string[]>>;
 
 /** After a new failure that leaves the state wrong, a run would show only its consequences. */
-export function mayGoPast({ all, old }: Familiar, failure: Failure): boolean {
+export function mayGoPast({ all, old }: KnownSymptoms, failure: Failure): boolean {
   return (failure.leavesWrongState ? old : all).includes(failure.symptom);
 }
 
@@ -95,7 +96,7 @@ export async function observe(
 export async function replayOnce(
   runner: Runner,
   plan: Plan,
-  sought: Sought,
+  sought: FailurePattern,
   { goesPast, onOther, ...options }: ReplayOptions = {},
 ): Promise<Replayed> {
   // An earlier release found some defects with another runner, and stored no symptom.

@@ -16,16 +16,16 @@ import {
   type Replayed,
   type ReplayOptions,
   type Runner,
-  type Sought,
+  type FailurePattern,
 } from './replay';
 
 export interface RunsOptions {
-  readonly ground: Runner;
+  readonly executor: Runner;
   /** Whether plans share clusters where they can. Replays never do. Default false. */
   readonly mayReuse?: boolean;
   readonly signal: AbortSignal;
   /** Whether the triage has met this failure's symptom. */
-  readonly isFamiliar: (failure: Failure) => boolean;
+  readonly hasKnownSymptom: (failure: Failure) => boolean;
   readonly goesPast: (failure: Failure) => boolean;
   /** Whether a run goes past the sought symptom at another step, as an old defect may cause it. */
   readonly needsSameStep: boolean;
@@ -39,7 +39,7 @@ export interface RunsOptions {
 const HASTY_PATIENCE_MS = 6_000;
 
 export class Runs {
-  readonly isFamiliar: RunsOptions['isFamiliar'];
+  readonly hasKnownSymptom: RunsOptions['hasKnownSymptom'];
   /** Set once the failure is known to depend on the past of its cluster. */
   needsNewClusters = false;
   /** Set for a proven regression, which does not wait while a mere timeout is confirmed. */
@@ -48,13 +48,13 @@ export class Runs {
   private readonly waitedFor = new Set<string>();
 
   constructor(private readonly options: RunsOptions) {
-    this.isFamiliar = options.isFamiliar;
+    this.hasKnownSymptom = options.hasKnownSymptom;
   }
 
   /** Runs a stored plan, and goes past every other failure. */
-  stored(plan: Plan, sought: Sought, options: ReplayOptions): Promise<Replayed> {
-    const { ground, onOther } = this.options;
-    return beside(() => replayOnce(ground, plan, sought, { ...options, onOther }));
+  stored(plan: Plan, sought: FailurePattern, options: ReplayOptions): Promise<Replayed> {
+    const { executor, onOther } = this.options;
+    return beside(() => replayOnce(executor, plan, sought, { ...options, onOther }));
   }
 
   /** Looks for a failure in this plan, with all checks and the whole time limits. */
@@ -86,12 +86,12 @@ export class Runs {
 
   /** The run counts only if an idle cluster of the same kind responds before and after it. */
   alone(found: Counterexample, options: ReplayOptions): Promise<Replayed> {
-    const { ground, signal } = this.options;
+    const { executor, signal } = this.options;
     const isIdleClusterSilent = async (): Promise<boolean> => {
       if (found.plan.steps.length === 0) return false;
       const goesPast = (failure: Failure): boolean => !needsRepeat(failure);
       const idle = { ...found.plan, steps: [] };
-      const { failure, doubt } = await observe(ground, idle, { goesPast, lastPhase: 'steps' });
+      const { failure, doubt } = await observe(executor, idle, { goesPast, lastPhase: 'steps' });
       return doubt !== undefined || (failure !== undefined && needsRepeat(failure));
     };
     const busy = { doubt: 'an idle cluster did not respond either' };
@@ -103,10 +103,10 @@ export class Runs {
   }
 
   async failuresOf(plan: Plan): Promise<readonly Counterexample[]> {
-    const { ground, goesPast, onOther, onRun } = this.options;
+    const { executor, goesPast, onOther, onRun } = this.options;
     const all: Counterexample[] = [];
     onRun();
-    await beside(() => observe(ground, plan, { onOther: (found) => all.push(found) }));
+    await beside(() => observe(executor, plan, { onOther: (found) => all.push(found) }));
     for (const found of all) {
       onOther(found);
       if (found.failure.leavesWrongState && !goesPast(found.failure)) break;
@@ -120,14 +120,14 @@ export class Runs {
     plan: Plan,
     options: ReplayOptions,
   ): Promise<Replayed> {
-    const { ground, needsSameStep, onOther, onRun } = this.options;
+    const { executor, needsSameStep, onOther, onRun } = this.options;
     const goesPast = (other: Failure): boolean =>
       isSelfExplaining(other.symptom) || this.options.goesPast(other);
     onRun();
     const step = plan.steps.find((one) => needsSameStep && one === failure.step);
     const sought = { symptom: failure.symptom, step };
     const { isBlocked, doubt, ...result } = await replayOnce(
-      ground,
+      executor,
       without(plan, 'isUnfinished'),
       sought,
       {

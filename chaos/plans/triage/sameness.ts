@@ -4,7 +4,7 @@
  * experiment, since its message and its frames identify it.
  */
 import { rankOf } from '../../../models/check';
-import { isSameSite } from '../../stage/checks/crash';
+import { isSameLocation } from '../../stage/checks/crash';
 import { settleAll } from '../../time/wait';
 import type { Plan } from '../format/plan';
 import { encode } from '../format/shapes';
@@ -19,7 +19,7 @@ import {
   meetsAll,
   withoutCondition,
 } from './conditions';
-import type { Counterexample, Signs } from './defects';
+import type { Counterexample, DefectFacts } from './defects';
 import { chanceLimits, failsFarMoreOften, noRuns, withRun } from './rates';
 import { hasFailed, isSought, type Replayed } from './replay';
 
@@ -31,7 +31,11 @@ const DOUBTS_MAX = 4;
  * Whether a failure is this defect, whatever its plan is. A patch moves lines, but within one build
  * they tell two panics apart, so `seen` is how the defect has failed on this build.
  */
-export function isIdentical(known: Signs, failure: Failure, seen: Failure = failure): boolean {
+export function isIdentical(
+  known: DefectFacts,
+  failure: Failure,
+  seen: Failure = failure,
+): boolean {
   const { crash, symptom } = failure;
   if (!isSought(known, failure)) return false;
   return crash
@@ -40,23 +44,23 @@ export function isIdentical(known: Signs, failure: Failure, seen: Failure = fail
 }
 
 /** Whether a failure has this symptom, though perhaps in another kind of request. */
-export function isAlike(known: Signs, failure: Failure): boolean {
+export function isAlike(known: DefectFacts, failure: Failure): boolean {
   return known.symptom?.split(':')[0] === failure.symptom.split(':')[0];
 }
 
 /** Whether a failure could be a form of this defect, if it needs the same trigger. */
-export function mayBeFormOf(known: Signs, failure: Failure): boolean {
+export function mayBeFormOf(known: DefectFacts, failure: Failure): boolean {
   const { crash, symptom, kind } = failure;
   const isWorse = known.category !== undefined && rankOf(kind.category) < rankOf(known.category);
   // A missing header or status code changes nothing else, so it explains nothing else.
   if (isWorse || isSelfExplaining(symptom) || isOfEnvelope(known.symptom ?? '')) return false;
   // One defect may reach its panic through another caller, but another panic is another defect.
-  return !crash?.isPanic || known.crash === undefined || isSameSite(known.crash, crash);
+  return !crash?.isPanic || known.crash === undefined || isSameLocation(known.crash, crash);
 }
 
 /** Whether a failure's plan has the whole trigger of a defect that it could be a form of. */
 export function hasTriggerOf(
-  known: Signs,
+  known: DefectFacts,
   trigger: readonly string[],
   found: Counterexample,
 ): boolean {

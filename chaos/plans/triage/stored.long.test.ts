@@ -11,7 +11,7 @@ import { offeredFlags } from '../format/flags';
 import type { Step } from '../format/plan';
 import { findingOfDefect, resultsOf } from '../search/results';
 import { drawing, Search } from '../search/search';
-import { after, stubGround, type StubDefect } from '../search/testing';
+import { after, stubExecutor, type StubDefect } from '../search/testing';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-memory-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -31,13 +31,13 @@ async function night(
 ) {
   const stop = new AbortController();
   let runCount = 0;
-  const ground = stubGround(defect, {}, undefined, () => {
+  const executor = stubExecutor(defect, {}, undefined, () => {
     if (++runCount > runsMax) stop.abort();
     stop.signal.throwIfAborted();
   });
   const stored = plansOfRun({ properties: earlier });
   const options = {
-    ground,
+    executor,
     earlier: { plans: stored },
     replaysStored: true,
     findingOf: findingOfDefect,

@@ -13,7 +13,7 @@ import { hasFault, type Plan, type Step } from '../format/plan';
 import { type Failure } from '../execute/failure';
 import { findingOfDefect, resultsOf, workCheck, workResult } from '../search/results';
 import { Search, type SearchOptions } from '../search/search';
-import { stubGround } from '../search/testing';
+import { stubExecutor } from '../search/testing';
 import { type Runner } from './replay';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-triage-'));
@@ -40,12 +40,12 @@ export const afterCompaction = (step: Step, before: readonly Step[]) =>
 export function storeWith(...defects: readonly Planted[]): Runner {
   return {
     run: async (plan, options) => {
-      const grounds = defects.map(([fires, failure]) =>
-        stubGround((step, before) => (fires(step, before) ? 'planted' : undefined), failure),
+      const executors = defects.map(([fires, failure]) =>
+        stubExecutor((step, before) => (fires(step, before) ? 'planted' : undefined), failure),
       );
-      const all = await Promise.all(grounds.map((ground) => ground.run(plan, options)));
+      const all = await Promise.all(executors.map((executor) => executor.run(plan, options)));
       const failed = all.filter(({ failure }) => failure).sort((a, b) => a.stepCount - b.stepCount);
-      return failed[0] ?? stubGround(() => undefined).run(plan, options);
+      return failed[0] ?? stubExecutor(() => undefined).run(plan, options);
     },
   };
 }
@@ -70,7 +70,7 @@ export async function job(store: Runner, steps: readonly Step[], setting: Settin
   const plan = { cluster: { members: 1 }, steps };
   const search = new Search({
     findingOf: findingOfDefect,
-    ground: { run },
+    executor: { run },
     earlier: { plans: plansOfRun({ properties: accepted }) },
     replaysStored: !isGiven,
     choose: () => ({ plan }),

@@ -9,7 +9,7 @@ import { parsePlan } from '../format/planFile';
 import { without } from '../format/shapes';
 import { failureOfCrash } from '../execute/failure';
 import { findingOfDefect } from '../search/results';
-import { stubGround } from '../search/testing';
+import { stubExecutor } from '../search/testing';
 import type { Defect } from './defects';
 import { observe, type Runner } from './replay';
 import {
@@ -285,7 +285,7 @@ describe('a timeout', () => {
   });
 
   it('is pending if an idle cluster does not respond either', async () => {
-    const silent = stubGround(() => undefined, {}, 'no start');
+    const silent = stubExecutor(() => undefined, {}, 'no start');
     const run: Runner['run'] = (plan, options) =>
       (plan.steps.length === 0 ? silent : hanging).run(plan, options);
     expect((await job({ run }, [read])).verdict).toBe('unknown');

@@ -1,6 +1,6 @@
 /**
  * Decides what becomes of each failure of a search. It is dismissed, repeats a defect, is a new
- * one, or stays pending. The triage starts no process: it asks its `ground` to run plans.
+ * one, or stays pending. The triage starts no process: it asks its `executor` to run plans.
  *
  * Invariant: a failure that it was given is dismissed or absorbed only on evidence. If the run is
  * stopped first, the failure is new, or pending if a stored defect could explain it.
@@ -12,18 +12,18 @@ import type { Plan } from '../format/plan';
 import type { CaseResult } from '../execute/caseResult';
 import type { Failure } from '../execute/failure';
 import { titleOf } from '../execute/titles';
-import { Asides, type Origin } from './asides';
+import { SecondaryFailures, type Origin } from './secondaryFailures';
 import { Backlog } from './backlog';
 import { compare, couldExplain, type Comparison } from './comparison';
 import { needsRepeat } from './confirmation';
 import { mayFollowFrom, regressionBehind } from './consequences';
-import { signsOf, unfinished, type Counterexample } from './defects';
+import { factsOfDefect, unfinished, type Counterexample } from './defects';
 import { Investigation, type Result } from './investigation';
 import type { TriageOptions } from './options';
 import { buildsWith, failsOn, needsPlan } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
 import { Register, type Source } from './register';
-import { isSought, mayGoPast, observe, type Familiar } from './replay';
+import { isSought, mayGoPast, observe, type KnownSymptoms } from './replay';
 import { Runs } from './runs';
 import { isAlike, outlineOf } from './sameness';
 import { storedDefectsOf, type StoredDefect } from './stored';
@@ -36,7 +36,7 @@ export class Triage {
   readonly backlog: Backlog;
   /** Whether a failure is known that only this build has. */
   hasDifference = false;
-  private readonly asides: Asides;
+  private readonly secondaryFailures: SecondaryFailures;
   /** The stored defect that a failure has repeated, by its symptom and the outline of its plan. */
   private readonly repeats = new Map<string, StoredDefect>();
   private placeCount = 0;
@@ -47,16 +47,16 @@ export class Triage {
     this.register = new Register(this.stored, options);
     this.backlog = new Backlog(this.stored);
     const mayPass = this.stored.length > 0 || earlier?.accepted?.length || options.otherBuild;
-    this.asides = new Asides(this.stored, Boolean(mayPass));
+    this.secondaryFailures = new SecondaryFailures(this.stored, Boolean(mayPass));
   }
 
   /** Runs a case, which goes on after the failures that are no surprise. */
   runCase(plan: Plan, onFailure: (found: Counterexample) => void): Promise<CaseResult> {
-    const { ground, runCase, mayReuse = false } = this.options;
+    const { executor, runCase, mayReuse = false } = this.options;
     return beside(
       () =>
         runCase?.(plan, this.symptoms, onFailure) ??
-        observe(ground, plan, { mayReuse, goesPast: this.goesPast, onOther: onFailure }),
+        observe(executor, plan, { mayReuse, goesPast: this.goesPast, onOther: onFailure }),
     );
   }
 
@@ -68,8 +68,9 @@ export class Triage {
   }
 
   /** Queues a failure that showed in a run for another one. It may never show again. */
-  addAside(found: Counterexample, origin: Origin): void {
-    if (this.asides.admits(found, origin)) this.add(found, { caseNumber: origin.caseNumber });
+  addSecondary(found: Counterexample, origin: Origin): void {
+    if (this.secondaryFailures.admits(found, origin))
+      this.add(found, { caseNumber: origin.caseNumber });
   }
 
   examineNext(): Promise<void> | undefined {
@@ -92,7 +93,7 @@ export class Triage {
     if ((await this.isPresent(stored, false)) && mayResume) await this.resume(stored, false);
   }
 
-  private get symptoms(): Familiar {
+  private get symptoms(): KnownSymptoms {
     const { old, all } = this.register.symptoms;
     return { old, all: [...all, ...this.backlog.symptoms] };
   }
@@ -140,7 +141,7 @@ export class Triage {
 
   private async decide(work: Investigation, source: Source, key: string): Promise<void> {
     const { register } = this;
-    const { ground: own, otherBuild: other, earlier } = this.options;
+    const { executor: own, otherBuild: other, earlier } = this.options;
     const { failure, plan } = work.found;
     const repeat = (stored: StoredDefect): void => {
       this.repeats.set(key, stored);
@@ -269,7 +270,7 @@ export class Triage {
       this.isNewInBuild(work.builds);
     if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
-    else if (this.register.regressions.some((one) => mayFollowFrom(signsOf(one), found)))
+    else if (this.register.regressions.some((one) => mayFollowFrom(factsOfDefect(one), found)))
       pend('may follow from a regression of this run');
     else if (rivals.length + unmeasured.length > 0 && !isOwnDefect)
       pend(`could not be compared with the known defects, ${CUT_SHORT}`);
@@ -407,10 +408,10 @@ export class Triage {
     return new Runs({
       ...this.options,
       needsSameStep: this.options.otherBuild !== undefined,
-      isFamiliar: (failure) => this.goesPast({ ...failure, leavesWrongState: false }),
+      hasKnownSymptom: (failure) => this.goesPast({ ...failure, leavesWrongState: false }),
       goesPast: this.goesPast,
-      kindOfOther: (found) => this.asides.kindOf(found, source),
-      onOther: (found) => this.addAside(found, source),
+      kindOfOther: (found) => this.secondaryFailures.kindOf(found, source),
+      onOther: (found) => this.addSecondary(found, source),
     });
   }
 }

@@ -24,7 +24,7 @@ export interface TriggerOptions extends ShrinkLimits {
   /** Returns all failures of one whole run. */
   readonly failuresOf: (plan: Plan) => Promise<readonly Counterexample[]>;
   /** Whether another defect is known to have the symptom of a failure. */
-  readonly isFamiliar: (failure: Failure) => boolean;
+  readonly hasKnownSymptom: (failure: Failure) => boolean;
 }
 
 /** Without one of these, a defect may show by another symptom. */
@@ -106,7 +106,7 @@ async function showsElsewhere(found: Counterexample, options: TriggerOptions): P
   return failures.some(
     (one) =>
       (one.failure.symptom === failure.symptom ||
-        !(options.isFamiliar(one.failure) || isDoubtful(one.failure))) &&
+        !(options.hasKnownSymptom(one.failure) || isDoubtful(one.failure))) &&
       !placeConditionsOf(one).some((place) => places.includes(place)),
   );
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import type { PropertyResult } from '../../../reports';
 import type { Side, Pair } from '../../plans/triage/sides';
-import { Turns } from '../../time/schedule/limiter';
+import { ConcurrencyLimiter } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
 import type { Build } from '../build';
 import { runTests, silence, type Settings, type Test } from '../test';
@@ -15,7 +15,7 @@ export type Rerun = (side: Side, test: Test, number: number) => Promise<readonly
 export function rerunner(builds: Pair<Build>, given: Settings, machine: Machine): Rerun {
   const reruns = new Map<string, ReturnType<Rerun>>();
   // Tests of each size have a queue of their own, so that a long one does not delay the short ones.
-  const queues = new Map<number, Turns>();
+  const queues = new Map<number, ConcurrencyLimiter>();
   return (side, test, number) => {
     const { name, rerunsAtOnce = 1 } = test;
     const directory = join(given.directory, `run-${reruns.size + 1}`);
@@ -27,7 +27,8 @@ export function rerunner(builds: Pair<Build>, given: Settings, machine: Machine)
       // A test that was stopped proves nothing.
       return given.signal.aborted ? [] : tested!.results;
     };
-    if (!queues.has(rerunsAtOnce)) queues.set(rerunsAtOnce, new Turns(machine, rerunsAtOnce));
+    if (!queues.has(rerunsAtOnce))
+      queues.set(rerunsAtOnce, new ConcurrencyLimiter(machine, rerunsAtOnce));
     const key = [side, name, number].join();
     if (!reruns.has(key)) reruns.set(key, queues.get(rerunsAtOnce)!.take(run));
     return reruns.get(key)!;

@@ -48,7 +48,7 @@ async function countOf(report: RunReport, ...defects: Planted[]) {
   const buildWith = (...own: Planted[]) =>
     ({
       scope: { features: new Map() },
-      groundUntil: () => storeWith(...own),
+      executorUntil: () => storeWith(...own),
     }) as unknown as OpenedBuild;
   const joined = await withSameCauses(withComparison(report, { target: report.target, trials }), {
     builds: { target: buildWith(...defects), baseline: buildWith() },

@@ -18,7 +18,7 @@ import { alwaysFails, passesNeeded } from '../../plans/triage/rates';
 import { replayOnce, type Runner } from '../../plans/triage/replay';
 import { isAlike, runWithout } from '../../plans/triage/sameness';
 import type { Pair } from '../../plans/triage/sides';
-import { Turns, allSettled } from '../../time/schedule/limiter';
+import { ConcurrencyLimiter, allSettled } from '../../time/schedule/limiter';
 import type { Outcomes } from '../../suites/table/validate';
 import type { Machine } from '../../time/machine';
 import { culpritOf, damageOf, firstDamage, needsOf } from './firstDamage';
@@ -129,10 +129,10 @@ async function linksOf(
   { builds, signal, machine, rows = new Map() }: JoinOptions,
 ): Promise<ReadonlyMap<string, string>> {
   const { features, isKubernetes } = builds.target.scope;
-  const turns = new Turns(machine);
-  const runnerOf = ({ groundUntil }: OpenedBuild): Runner => {
-    const ground = groundUntil(signal);
-    return { run: (...given) => turns.take(() => ground.run(...given)) };
+  const turns = new ConcurrencyLimiter(machine);
+  const runnerOf = ({ executorUntil }: OpenedBuild): Runner => {
+    const executor = executorUntil(signal);
+    return { run: (...given) => turns.take(() => executor.run(...given)) };
   };
   const experiments = new Experiments(
     { target: runnerOf(builds.target), baseline: runnerOf(builds.baseline) },

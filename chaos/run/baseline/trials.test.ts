@@ -45,7 +45,7 @@ async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = f
     return {
       scope: { features: new Map([[1, []]]), flags: [] },
       report: { name: 'etcd', version: '3.7.5', memberCount: 1 },
-      groundUntil: () => ({ run }),
+      executorUntil: () => ({ run }),
     } as unknown as OpenedBuild;
   };
   const firstOf = (side: Side) =>

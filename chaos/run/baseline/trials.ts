@@ -8,7 +8,7 @@ import type { Trial } from '../../../reports/result/changes';
 import { checkIdOf, placeOf } from '../../../reports/result/checkNames';
 import { isRefuted, listedDefectOf, savedPlansOf } from '../../../reports/defects/listedDefects';
 import { type Side, type Pair, otherSide, trialOf } from '../../plans/triage/sides';
-import { Turns, allSettled } from '../../time/schedule/limiter';
+import { ConcurrencyLimiter, allSettled } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
 import { fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
 import { parsePlan } from '../../plans/format/planFile';
@@ -69,16 +69,16 @@ export class Trials {
   private readonly suspects = new Map<string, Suspect>();
   private readonly work: Promise<void>[] = [];
   private readonly testsEnd = new AbortController();
-  private readonly turns: Turns;
-  private readonly grounds: Pair<Runner>;
+  private readonly turns: ConcurrencyLimiter;
+  private readonly executors: Pair<Runner>;
   private results: Pair<readonly PropertyResult[]> = { target: [], baseline: [] };
 
   constructor(private readonly options: TrialOptions) {
     const { builds, signal, machine } = options;
-    this.turns = new Turns(machine);
-    this.grounds = {
-      target: builds.target.groundUntil(signal),
-      baseline: builds.baseline.groundUntil(signal),
+    this.turns = new ConcurrencyLimiter(machine);
+    this.executors = {
+      target: builds.target.executorUntil(signal),
+      baseline: builds.baseline.executorUntil(signal),
     };
   }
 
@@ -198,7 +198,7 @@ export class Trials {
       signal.throwIfAborted();
       const fitted = fittedOrReason(plan, withRejectedFeatures(builds[side].scope));
       if (typeof fitted === 'string') return { doubt: fitted };
-      return replayOnce(this.grounds[side], fitted, shows);
+      return replayOnce(this.executors[side], fitted, shows);
     };
     // The checks of a plan may not see a defect that another runner has found.
     const isOfOtherRunner = !finding.planFile && (!shows.symptom || shows.situation);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { inconclusive, type PropertyResult } from '../../../reports';
 import { stopReasonOf } from '../../stage';
 import { API, behavioursCheck, resultsOfTable } from '../../suites/table/results';
-import { rowsOf, type Row } from '../../suites/table/rows';
+import { rowsOf, type Row } from '../../suites/table/profiles';
 import { pause } from '../../time/wait';
 import { ROW_TRIALS_MS_MAX } from '../../time/budget';
 import { singleJobTest, type Test } from '../test';

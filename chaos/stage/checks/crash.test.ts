@@ -1,5 +1,5 @@
 /** Tests the identity of a crash: what changes it, what does not, and what accepts it. */
-import { crashFinding, crashOf, isSameSite } from './crash';
+import { crashFinding, crashOf, isSameLocation } from './crash';
 
 const findingIn = (logTail: string) =>
   crashFinding(crashOf({ member: 'm1', exitCode: 2, signal: null, logTail }), 'explore');
@@ -52,6 +52,6 @@ it.each([
 
 it("an old stored plan that names a logger's frame needs the same message", () => {
   const { crash } = findingIn(byLogger('commit', 7));
-  expect(isSameSite({ function: logger[0], reason: 'panic: no entry' }, crash!)).toBe(true);
-  expect(isSameSite({ function: logger[0], reason: 'panic: other' }, crash!)).toBe(false);
+  expect(isSameLocation({ function: logger[0], reason: 'panic: no entry' }, crash!)).toBe(true);
+  expect(isSameLocation({ function: logger[0], reason: 'panic: other' }, crash!)).toBe(false);
 });

@@ -108,7 +108,7 @@ export function panicFields(crash: Crash): Panic {
 }
 
 /** Whether a crash has the message and the first frame of a stored one. */
-export function isSameSite(stored: Panic, crash: Crash): boolean {
+export function isSameLocation(stored: Panic, crash: Crash): boolean {
   // An earlier release may have stored a logger's frame, or none.
   const names = [crash.function, crash.formerPlace?.split('@').at(-2)];
   const hasName = (name: string | undefined): boolean =>

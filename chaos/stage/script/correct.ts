@@ -19,9 +19,9 @@ export type Correct =
   | { readonly type: 'response'; readonly message: Message }
   /** The offending watch stays open, and gets exactly these events from the revision `start` on. */
   | { readonly type: 'events'; readonly start: number; readonly message: Message }
-  /** The reads from the offence on give the same response at every member. */
+  /** The reads from the defect on give the same response at every member. */
   | { readonly type: 'agreement' }
-  /** These reads give the responses that they gave before the offence. */
+  /** These reads give the responses that they gave before the defect. */
   | { readonly type: 'unchanged' };
 
 type ToStore = Namespace['toStore'];

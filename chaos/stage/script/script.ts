@@ -28,7 +28,7 @@ import {
   isUnanswered,
   stepsOf,
   type Exchange,
-  type Offence,
+  type ObservedDefect,
   type ScriptStep,
   type StreamWrite,
 } from './steps';
@@ -49,12 +49,17 @@ const BLOCKING = /^(?:Lock|Campaign|Observe|Defragment|Compact|Snapshot)$/;
 const STORE_VARIABLES = storeVariables.map(({ source }) => source.replaceAll('(?:', '(')).join('|');
 
 /** Returns what identifies a crash in a log, as far as possible on other releases too. */
-export function offenceOfCrash({ function: name, line, isPanic, reason = '' }: Crash): Offence {
+export function observedCrash({
+  function: name,
+  line,
+  isPanic,
+  reason = '',
+}: Crash): ObservedDefect {
   const [words] = /^[^\d".]*/.exec(withoutSecrets(reason, () => '.'))!;
   return { logText: name ?? line ?? (isPanic ? words : '') };
 }
 
-export function scriptOf(transcript: Transcript | undefined, offence: Offence): Script {
+export function scriptOf(transcript: Transcript | undefined, observed: ObservedDefect): Script {
   if (transcript === undefined) return { whyNone: 'the members were not processes of this run' };
   const { actions, members } = transcript;
   const { command, argv, template } = actions.find((action) => action.type === 'start')!.program;
@@ -68,18 +73,18 @@ export function scriptOf(transcript: Transcript | undefined, offence: Offence): 
       : words.map(shellWord).join(' '),
   );
   const setup = { memberCount: members.filter(({ isHelper }) => !isHelper).length, commandLine };
-  return { setup, ...textOf(transcript, offence) };
+  return { setup, ...textOf(transcript, observed) };
 }
 
-function textOf(transcript: Transcript, offence: Offence): Script {
+function textOf(transcript: Transcript, observed: ObservedDefect): Script {
   const { end } = transcript;
-  if (end !== undefined && end.atMs < (offence.untilMs ?? Infinity))
+  if (end !== undefined && end.atMs < (observed.untilMs ?? Infinity))
     return { whyNone: `the test used ${end.cause}` };
-  const steps = stepsOf(transcript, offence);
+  const steps = stepsOf(transcript, observed);
   if (steps.length === 0) return { whyNone: 'no single response shows the defect' };
   if (steps.length > STEPS_MAX) return { whyNone: `it would have ${steps.length} steps` };
   try {
-    const script = new Writer(transcript, offence, steps).script();
+    const script = new Writer(transcript, observed, steps).script();
     return script.text.length > CHARACTERS_MAX ? { whyNone: 'its data is too large' } : script;
   } catch (error) {
     if (!(error instanceof NotExpressible)) throw error;
@@ -109,7 +114,7 @@ class Writer {
 
   constructor(
     private readonly transcript: Transcript,
-    private readonly offence: Offence,
+    private readonly observed: ObservedDefect,
     private readonly steps: readonly ScriptStep[],
   ) {
     const { variables } = this;
@@ -132,7 +137,7 @@ class Writer {
 
   script(): Required<Pick<Script, 'text' | 'portCount' | 'variables' | 'client'>> {
     const { steps, ports, transcript, variables } = this;
-    const { logText } = this.offence;
+    const { logText } = this.observed;
     this.writeSteps();
     const binary = variables.word(binaryOf(steps.find((step) => step.type === 'start')!.program));
     const helpers = readFileSync(join(packageDirectory(), 'chaos/stage/script/helpers.sh'), 'utf8');
@@ -175,7 +180,7 @@ class Writer {
       this.meetMembers();
     }
     for (const exchange of this.pending.keys()) this.finish(exchange);
-    if (this.offence.logText !== undefined) lines.push(`survive ${[...this.awake].join(' ')}`);
+    if (this.observed.logText !== undefined) lines.push(`survive ${[...this.awake].join(' ')}`);
   }
 
   /** Gives the members the roles that they had, since a test picks its targets by role. */
@@ -319,7 +324,7 @@ class Writer {
     const { rpc, responses, error, isEvidence, isStream } = step;
     const { hasGateway } = this.transcript;
     const number = this.pending.get(step);
-    const isCrash = this.offence.logText !== undefined;
+    const isCrash = this.observed.logText !== undefined;
     const hasEnded = isEvidence === true || error !== undefined || isServed(step) || isCrash;
     if (this.pending.delete(step)) {
       if (!hasEnded) return;

@@ -1,5 +1,5 @@
 /**
- * Reduces a transcript to the steps of a script. The writes and signals before the offence set up
+ * Reduces a transcript to the steps of a script. The writes and signals before the defect set up
  * the state. The offending response, and each read after it, are the evidence that must recur.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -11,7 +11,7 @@ import { gatewayValue } from '../../../src/etcd/client/gateway';
 import type { Message, RecordedAction, RecordedCall, Transcript } from '../../cluster/transcript';
 
 /** What showed a defect. Times are those of `performance`. */
-export interface Offence {
+export interface ObservedDefect {
   /** The time just before the offending request. Default: no response is evidence. */
   readonly sinceMs?: number | undefined;
   /** When the defect was certain. Default: now. */
@@ -141,7 +141,11 @@ function textOfResponse({ rpc, responses: [response] }: Exchange): string {
 }
 
 /** Marks the exchanges that show the defect, and says what each must show in its absence. */
-function markEvidence(all: readonly Exchange[], request: Message, { correct }: Offence): void {
+function markEvidence(
+  all: readonly Exchange[],
+  request: Message,
+  { correct }: ObservedDefect,
+): void {
   const offending = all.find(({ requests }) => requests.includes(request))!;
   const reads = all.filter((one) => isRead(one) && isServed(one) && one.rpc !== 'Status');
   const later = reads.filter(({ atMs }) => atMs >= offending.atMs);
@@ -170,10 +174,10 @@ function markEvidence(all: readonly Exchange[], request: Message, { correct }: O
   }
 }
 
-export function stepsOf(transcript: Transcript, offence: Offence): readonly ScriptStep[] {
-  const { sinceMs = Infinity, logText } = offence;
+export function stepsOf(transcript: Transcript, observed: ObservedDefect): readonly ScriptStep[] {
+  const { sinceMs = Infinity, logText } = observed;
   if (sinceMs === Infinity && logText === undefined) return [];
-  const untilMs = Math.min(offence.untilMs ?? performance.now(), transcript.closedMs);
+  const untilMs = Math.min(observed.untilMs ?? performance.now(), transcript.closedMs);
   const calls = [...transcript.calls];
   const all = [
     ...transcript.actions.filter(({ atMs }) => atMs <= untilMs),
@@ -181,7 +185,7 @@ export function stepsOf(transcript: Transcript, offence: Offence): readonly Scri
   ].sort((a, b) => a.atMs - b.atMs);
   const request = offendingOf(calls, sinceMs, untilMs);
   const exchanges = all.filter((step) => step.type === 'exchange');
-  if (request !== undefined) markEvidence(exchanges, request, offence);
+  if (request !== undefined) markEvidence(exchanges, request, observed);
   const ready = new Set<string>();
   const starting = new Set<string>();
   const steps = all.flatMap((step, i): readonly ScriptStep[] => {

@@ -43,16 +43,16 @@ import {
 import { planText, readPlan, SAVED_FOLDER } from '../../plans/format/planFile';
 import { describePlanned, featuresOfStep } from '../../plans/format/traits';
 import type { Failure } from '../../plans/execute/failure';
-import { PATIENCE_MS, prefixFor } from '../../plans/execute/ground';
+import { PATIENCE_MS, prefixFor } from '../../plans/execute/executor';
 import { toolFor } from '../../plans/execute/restoreTool';
 import { runCase } from '../../plans/execute/runCase';
-import { Scene } from '../../plans/execute/scene';
+import { Execution } from '../../plans/execute/execution';
 import { Sender } from '../../plans/execute/sender';
 import { withControls } from '../../plans/search/controls';
 import { observeOutage } from '../../plans/search/outage';
 import { confirm, needsRepeat, proofFor, type Confirmation } from '../../plans/triage/confirmation';
 import { marksOf } from '../../plans/triage/conditions';
-import { signsOf } from '../../plans/triage/defects';
+import { factsOfDefect } from '../../plans/triage/defects';
 import type { Result } from '../../plans/triage/investigation';
 import { withAftermathChecks } from '../fixed/resources/aftermath';
 import { checkOf, signatureOf, type Situation } from './situation';
@@ -258,7 +258,7 @@ function withSavedPlan(finding: Finding, { name, isProxied }: Saved, result: Res
   // A plan cannot start the proxy.
   if (isProxied) return finding;
   const { signature, title } = finding;
-  const shows = { signature, title, ...signsOf(result), situation: name };
+  const shows = { signature, title, ...factsOfDefect(result), situation: name };
   return { ...finding, plan: planText({ ...result.plan, ignores: ['wrong-versions'] }, shows) };
 }
 
@@ -281,12 +281,19 @@ async function runOn(
   for (const step of plan.steps) if ('members' in step) toolFor(cluster, step);
   const limits = limitsOf([...(target.flagChoices?.().fixed ?? []), ...(plan.cluster.flags ?? [])]);
   let ignored: Failure | undefined;
-  const scene = new Scene(cluster, sender, signal, PATIENCE_MS + transferMsOf(plan), undefined, {
-    // The next step could overwrite what a restart has damaged.
-    beforeStep: async () => stage.restartCheck?.compare(),
-    around: (_step, _request, send) => send(),
-  });
-  const result = await runCase(plan, scene, {
+  const execution = new Execution(
+    cluster,
+    sender,
+    signal,
+    PATIENCE_MS + transferMsOf(plan),
+    undefined,
+    {
+      // The next step could overwrite what a restart has damaged.
+      beforeStep: async () => stage.restartCheck?.compare(),
+      around: (_step, _request, send) => send(),
+    },
+  );
+  const result = await runCase(plan, execution, {
     limits: { ...limits, ...(saved.mayCompact && { compactsItself: true }) },
     isKubernetes,
     hasGaps: isKubernetes,
@@ -301,7 +308,7 @@ async function runOn(
   if (result.shortfall && !result.failure && limits.hasSmallQuota && !takesFlags)
     throw new Unsupported(`a test cannot set the quota of this store, and ${result.shortfall}`);
   const outage =
-    result.failure?.crash && (await unlessAborted(observeOutage(scene, signal), signal));
+    result.failure?.crash && (await unlessAborted(observeOutage(execution, signal), signal));
   return { ...(result.shortfall && ignored && { failure: ignored }), ...result, outage };
 }
 
@@ -363,7 +370,7 @@ function findingOfFailure(
     expected,
     trigger,
     ...(hasTag(saved, 'kubernetes') && !section?.needsFullApi && { isSentByKubernetes: true }),
-    ...stage.describeOffence(),
+    ...stage.describeObserved(),
     ...step,
   };
   if (crash !== undefined) return crashFinding(crash, name, context);

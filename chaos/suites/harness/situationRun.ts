@@ -11,7 +11,7 @@ import { crashFinding, crashOf } from '../../stage/checks/crash';
 import type { EarlierDefects } from '../../plans/triage/earlier';
 import { Random } from '../../time/random';
 import { denial } from '../../stage/script/correct';
-import { offenceOfCrash, scriptOf } from '../../stage/script/script';
+import { observedCrash, scriptOf } from '../../stage/script/script';
 import {
   hasResponse,
   hasTag,
@@ -184,7 +184,7 @@ function logOf({ cluster }: Stage, { member, logTail, isCompanion }: UnexpectedE
 function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): SituationFailure {
   const { trigger } = situation;
   const { actual, expected, kind = checkOf(situation), title, traits, step: mark } = failure;
-  const { step, fault } = stage.describeOffence(mark);
+  const { step, fault } = stage.describeObserved(mark);
   const member = step?.member !== undefined && stage.names.length > 1 ? `${step.member}: ` : '';
   const request = step === undefined ? '' : `${member}${step.text} -> `;
   const finding = findingOf(kind, {
@@ -216,8 +216,8 @@ function crashIn(
   const crash = crashOf(exit, log);
   const finding = crashFinding(crash, name, {
     trigger,
-    ...stage.describeOffence(),
+    ...stage.describeObserved(),
   });
   const lines = [...stage.trace(), `the log of ${exit.member}:`, ...crashExcerpt(log)];
-  return { finding, lines, script: scriptOf(stage.cluster.transcript, offenceOfCrash(crash)) };
+  return { finding, lines, script: scriptOf(stage.cluster.transcript, observedCrash(crash)) };
 }

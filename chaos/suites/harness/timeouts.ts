@@ -3,7 +3,11 @@
  * themselves.
  */
 import { findingKinds } from '../../../models';
-import { proofs, standingOf, type Standing } from '../../plans/triage/confirmation';
+import {
+  proofs,
+  confirmationStateOf,
+  type ConfirmationState,
+} from '../../plans/triage/confirmation';
 import { hasTag, noVerdict } from '../../stage';
 import type { Situation } from './situation';
 import type { SituationFailure, SituationRun } from './situationRun';
@@ -21,12 +25,15 @@ export class Timeouts {
   /** Takes note of the last of these runs, which ran alone if `needsRun` asked for it. */
   add(test: Situation, runs: readonly SituationRun[]): void {
     for (const failure of this.doubtfulIn(test, runs))
-      if (standingIn(runs, failure) === 'confirmed') this.confirmed.add(failure.finding.signature);
+      if (confirmationStateIn(runs, failure) === 'confirmed')
+        this.confirmed.add(failure.finding.signature);
   }
 
   /** Whether the test must run again, alone. */
   needsRun(test: Situation, runs: readonly SituationRun[]): boolean {
-    return this.doubtfulIn(test, runs).some((failure) => standingIn(runs, failure) === 'alone');
+    return this.doubtfulIn(test, runs).some(
+      (failure) => confirmationStateIn(runs, failure) === 'alone',
+    );
   }
 
   /** Returns the runs without the timeouts that have not recurred. */
@@ -49,12 +56,12 @@ export class Timeouts {
   }
 }
 
-function standingIn(
+function confirmationStateIn(
   runs: readonly SituationRun[],
   { finding: { signature } }: SituationFailure,
-): Standing {
+): ConfirmationState {
   const hasIt = runs.map(({ failures }) =>
     failures.some(({ finding }) => finding.signature === signature),
   );
-  return standingOf(proofs.timeoutOfSituation, hasIt.slice(hasIt.indexOf(true) + 1));
+  return confirmationStateOf(proofs.timeoutOfSituation, hasIt.slice(hasIt.indexOf(true) + 1));
 }

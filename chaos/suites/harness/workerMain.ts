@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { situations } from '../fixed';
 import { inlineLess } from '../../../src/base/runtime/inlining';
-import { Ground, type GroundOptions } from '../../plans/execute/ground';
+import { Executor, type ExecutorOptions } from '../../plans/execute/executor';
 import type { Counterexample } from '../../plans/triage/defects';
 import { mayGoPast, observe } from '../../plans/triage/replay';
 import { holdOthersWith } from '../../time/quiet';
@@ -22,17 +22,17 @@ function send(message: FromWorker | HoldMessage): void {
   process.send!(message, () => undefined);
 }
 
-type Means = Pick<GroundOptions, 'signal' | 'makeCluster'>;
+type WorkerResources = Pick<ExecutorOptions, 'signal' | 'makeCluster'>;
 
 function situation(
   id: number,
   task: Tasks['situation'],
-  means: Means,
+  resources: WorkerResources,
 ): Promise<Outcomes['situation']> {
   const test = situations.find(({ name }) => name === task.name)!;
   return runSituation(test, task.attempt, {
     ...task,
-    ...means,
+    ...resources,
     onNotice: (text) => send({ type: 'notice', id, text }),
     onProgress: (text) => send({ type: 'progress', id, text }),
     onTarget: (target) => send({ type: 'target', id, target }),
@@ -42,12 +42,12 @@ function situation(
 async function generatedCase(
   id: number,
   task: Tasks['case'],
-  means: Means,
+  resources: WorkerResources,
 ): Promise<Outcomes['case']> {
   const directory = join(task.directory, `task-${id}`);
   const found: Counterexample[] = [];
-  const result = await observe(new Ground({ ...task, ...means, directory }), task.plan, {
-    goesPast: (failure) => mayGoPast(task.familiar, failure),
+  const result = await observe(new Executor({ ...task, ...resources, directory }), task.plan, {
+    goesPast: (failure) => mayGoPast(task.knownSymptoms, failure),
     onOther: (one) => found.push(one),
   }).catch((error: Error) => error);
   await rm(directory, { recursive: true, force: true });
@@ -60,13 +60,13 @@ async function start({ type, task, id, target }: StartMessage): Promise<void> {
   // Every waiting request adds listeners to this signal.
   setMaxListeners(0, signal);
   controllers.set(id, controller);
-  const means: Means = {
+  const resources: WorkerResources = {
     signal,
     makeCluster: (directory, options) => makeTarget(target, directory, options, signal),
   };
   const outcome = await (type === 'case'
-    ? generatedCase(id, task, means)
-    : situation(id, task, means));
+    ? generatedCase(id, task, resources)
+    : situation(id, task, resources));
   controllers.delete(id);
   send({ type: 'end', id, outcome, scriptInputs });
   scriptInputs.clear();

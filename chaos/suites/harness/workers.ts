@@ -13,7 +13,7 @@ import { usableCores } from '../../time/machine';
 import { kinds } from '../../plans/format/kinds';
 import type { Plan } from '../../plans/format/plan';
 import { unrunCase, type CaseResult } from '../../plans/execute/caseResult';
-import type { Ground, GroundOptions } from '../../plans/execute/ground';
+import type { Executor, ExecutorOptions } from '../../plans/execute/executor';
 import type { Counterexample } from '../../plans/triage/defects';
 import type { RunCase } from '../../plans/triage/options';
 import { alone } from '../../time/quiet';
@@ -22,7 +22,7 @@ import { noVerdict, OutOfTime, type RunTestOptions } from '../../stage';
 import { withoutUsers, type TargetChoice } from '../../cluster/targets/makeTarget';
 import { nodeArgs } from '../../cluster/targets/processes/reaper';
 import type { runSituation, SituationRun } from './situationRun';
-import type { Familiar } from '../../plans/triage/replay';
+import type { KnownSymptoms } from '../../plans/triage/replay';
 
 /** What a worker can do, with the part of the options that can be sent to another process. */
 export interface Tasks {
@@ -34,9 +34,12 @@ export interface Tasks {
     readonly attempt: number;
     readonly directory: string;
   };
-  readonly case: Pick<GroundOptions, 'directory' | 'isKubernetes' | 'hasOwnKeys' | 'fixedFlags'> & {
+  readonly case: Pick<
+    ExecutorOptions,
+    'directory' | 'isKubernetes' | 'hasOwnKeys' | 'fixedFlags'
+  > & {
     readonly plan: Plan;
-    readonly familiar: Familiar;
+    readonly knownSymptoms: KnownSymptoms;
   };
 }
 
@@ -108,12 +111,12 @@ export class Workers implements AsyncDisposable {
     return { judgement: noVerdict(run), ...nothing, failedToStart: false, isInterrupted: false };
   };
 
-  /** Returns a function that runs each case as this ground would, on a new cluster. */
-  caseRunnerOf({ options }: Ground): RunCase {
+  /** Returns a function that runs each case as this executor would, on a new cluster. */
+  caseRunnerOf({ options }: Executor): RunCase {
     const { isKubernetes, hasOwnKeys = false, fixedFlags = [], directory, signal } = options;
-    return async (plan, familiar, onFailure) => {
+    return async (plan, knownSymptoms, onFailure) => {
       signal.throwIfAborted();
-      const task = { plan, familiar, isKubernetes, hasOwnKeys, fixedFlags, directory };
+      const task = { plan, knownSymptoms, isKubernetes, hasOwnKeys, fixedFlags, directory };
       const outcome = await this.run('case', task, { signal });
       if (typeof outcome === 'string') return unrunCase(outcome);
       for (const { failure, ...found } of outcome.found) {

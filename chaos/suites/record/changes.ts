@@ -10,7 +10,7 @@ import { trialOf } from '../../plans/triage/sides';
 import { readersOf } from './calls/fixture';
 import { callers } from './calls/settings';
 import { fieldsThatDiffer, isOfOutcome, type Difference } from './differences';
-import { keyOf, siteOf, type Seen } from './facts';
+import { keyOf, crashLocationOf, type Seen } from './facts';
 import { describeDifference, predicateOf, titleOf } from './notes';
 
 export interface Decided extends Difference {
@@ -181,7 +181,7 @@ function explanationOf(
   const calls = fieldsThatDiffer(before, fact.seen);
   const explains = (one: Decided): boolean => {
     const { kind, subject, seen } = one.fact;
-    if (kind === 'crash') return incident !== undefined && one.cause === siteOf(incident);
+    if (kind === 'crash') return incident !== undefined && one.cause === crashLocationOf(incident);
     if (kind === 'row') return subject === fact.row!.basis;
     const { error } = seen;
     return calls.includes(subject) && error !== undefined && fact.row!.errors.includes(error);

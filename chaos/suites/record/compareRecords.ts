@@ -13,7 +13,7 @@ import {
   type Role,
   type Tallies,
 } from '../../plans/triage/compareBuilds';
-import { Turns } from '../../time/schedule/limiter';
+import { ConcurrencyLimiter } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
 import { settleAll } from '../../time/wait';
 import { changesOf, type Change, type Decided } from './changes';
@@ -69,13 +69,16 @@ class RecordComparison {
   private readonly examinations: Examination[] = [];
   private readonly skipped: string[] = [];
   private readonly varying = new Set<string>();
-  private readonly turns: Turns;
+  private readonly turns: ConcurrencyLimiter;
   private factCount = 0;
   private doubt: string | undefined;
 
   constructor(private readonly options: RecordOptions) {
     // The reruns of a stored record may be on a live cluster, which takes one at a time.
-    this.turns = new Turns(options.machine, options.baseline instanceof Recorder ? 5 : 1);
+    this.turns = new ConcurrencyLimiter(
+      options.machine,
+      options.baseline instanceof Recorder ? 5 : 1,
+    );
   }
 
   async run(): Promise<ComparedRecords> {

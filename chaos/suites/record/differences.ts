@@ -2,7 +2,7 @@
 import { groupBy } from '../../../src/base/helpers/lists';
 import {
   keyOf,
-  siteOf,
+  crashLocationOf,
   VARIES,
   type Fact,
   type Incident,
@@ -51,7 +51,7 @@ export function differencesOf(old: StoredPart, now: Recording): readonly Differe
       (one) =>
         fact.seen['outcome'] === 'crash' &&
         one.subject === fact.subject &&
-        !old.signatures.includes(siteOf(one)),
+        !old.signatures.includes(crashLocationOf(one)),
     );
     // A crash that comes or goes is a difference of its own.
     if (fact.kind !== 'row' && (incident || before['outcome'] === 'crash')) return [];
@@ -71,7 +71,7 @@ function inIncidents(
   old: StoredPart & Partial<Pick<Recording, 'incidents'>>,
   now: Recording,
 ): readonly Difference[] {
-  const incidents = groupBy([...now.incidents, ...(old.incidents ?? [])], siteOf);
+  const incidents = groupBy([...now.incidents, ...(old.incidents ?? [])], crashLocationOf);
   return [...new Set([...now.signatures, ...old.signatures])].flatMap(
     (signature): readonly Difference[] => {
       const has = ({ signatures }: StoredPart): boolean => signatures.includes(signature);

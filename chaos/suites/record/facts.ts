@@ -60,14 +60,14 @@ export interface Incident extends ProvenFinding {
 }
 
 /** Returns an incident's signature without its caller, which a patch may change for one crash. */
-export function siteOf({ finding: { crash, signature } }: Incident): string {
+export function crashLocationOf({ finding: { crash, signature } }: Incident): string {
   return crash?.caller ? crashSignature({ ...crash, caller: '' }, '') : signature;
 }
 
 /** What a stored record keeps of one part. */
 export interface StoredPart {
   readonly facts: ReadonlyMap<string, StoredFact>;
-  /** The sites of the incidents. */
+  /** The testbeds of the incidents. */
   readonly signatures: readonly string[];
   /** Why the part ended early, if it did. */
   readonly failure?: string | undefined;
@@ -90,7 +90,7 @@ export class Recording implements StoredPart {
   validated: Validated | undefined;
 
   get signatures(): readonly string[] {
-    return this.incidents.map(siteOf);
+    return this.incidents.map(crashLocationOf);
   }
 
   add(fact: Fact): void {

@@ -12,7 +12,7 @@ import {
 import { writePlan } from '../../plans/format/planFile';
 import { numbered } from '../../plans/search/results';
 import { signatureOfRow } from '../table/results';
-import { rowsOf } from '../table/rows';
+import { rowsOf } from '../table/profiles';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { checksumOf, type Change } from './changes';
 import type { ComparedRecords } from './compareRecords';

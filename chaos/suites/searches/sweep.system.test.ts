@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 import { diagnose, requireEvidence } from '../../../reports';
 import { parsePlan } from '../../plans/format/planFile';
-import { LedgerGround } from '../../plans/ledger/ledgerGround';
+import { LedgerExecutor } from '../../plans/ledger/ledgerExecutor';
 import type { EarlierDefects } from '../../plans/triage/earlier';
 import { Random } from '../../time/random';
 import { runTest, type MakeCluster, type RunTestOptions } from '../../stage';
@@ -111,7 +111,7 @@ describe('the crash sweep', () => {
 
   it('joins the plans that a used cluster has run, and replays them as one', async () => {
     const { signal } = new AbortController();
-    await using ground = new LedgerGround({
+    await using executor = new LedgerExecutor({
       makeCluster: reference,
       isKubernetes: false,
       directory,
@@ -122,10 +122,10 @@ describe('the crash sweep', () => {
       { f: 'activity', name: 'compaction' },
       { f: 'activity', name: 'writes', fault: { f: 'kill' } },
     ] as const;
-    await ground.run({ cluster, steps: [steps[0]] }, { mayReuse: true });
-    const second = await ground.run({ cluster, steps: [steps[1]] }, { mayReuse: true });
+    await executor.run({ cluster, steps: [steps[0]] }, { mayReuse: true });
+    const second = await executor.run({ cluster, steps: [steps[1]] }, { mayReuse: true });
     expect(second.stepsOnCluster).toMatchObject(steps);
-    const { failure, doubt, stepCount } = await ground.run({ cluster, steps }, {});
+    const { failure, doubt, stepCount } = await executor.run({ cluster, steps }, {});
     expect([failure, doubt, stepCount]).toEqual([undefined, undefined, 2]);
   });
 

@@ -18,8 +18,8 @@ import type { ClusterPlan } from '../../plans/format/plan';
 import { sweepChecks, sweepOf, sweepOptions, type SweepName } from '../../plans/ledger/sweeps';
 import type { CaseResult } from '../../plans/execute/caseResult';
 import type { Failure } from '../../plans/execute/failure';
-import { Ground } from '../../plans/execute/ground';
-import { earlierOn, otherBuildOf } from '../../plans/search/openGround';
+import { Executor } from '../../plans/execute/executor';
+import { earlierOn, otherBuildOf } from '../../plans/search/openExecutor';
 import {
   findingOfDefect,
   numbered,
@@ -86,7 +86,7 @@ export class Sweep {
   faults = 0;
   operations = 0;
   private readonly lanes: readonly Lane[];
-  private readonly ground: Ground;
+  private readonly executor: Executor;
   private readonly search: Search;
   private readonly startMs = performance.now();
   private readonly timeline: FaultRecord[] = [];
@@ -108,11 +108,11 @@ export class Sweep {
       faultCount: share * weightOf(cluster),
     }));
     const isKubernetes = context.profile === 'kubernetes';
-    this.ground = new Ground({ ...context, isKubernetes, directory, signal });
+    this.executor = new Executor({ ...context, isKubernetes, directory, signal });
     this.search = new Search({
-      ground: this.ground,
+      executor: this.executor,
       earlier: earlierOn(stage, context.earlier),
-      otherBuild: otherBuildOf(this.ground, stage, context.earlier),
+      otherBuild: otherBuildOf(this.executor, stage, context.earlier),
       fit: (plan) =>
         plan.cluster.ledger && sweepOf(plan) === options.name ? plan : 'it is of another search',
       findingOf: findingOfDefect,
@@ -138,8 +138,8 @@ export class Sweep {
 
   async run(): Promise<this> {
     const { stage, search, options } = this;
-    await using ground = this.ground;
-    await ground.ledgers.adopt(stage, sweepOptions(options.name, options.clusters[0]!));
+    await using executor = this.executor;
+    await executor.ledgers.adopt(stage, sweepOptions(options.name, options.clusters[0]!));
     await search.run().catch((error: Error) => {
       if (search.defects.length === 0) throw error;
       stage.notes.push(`part of the search ended early: ${error.message}`);

@@ -1,4 +1,4 @@
-/** How a probe says that its row does not work. Each of these errors ends the probe. */
+/** The errors that end a row, and say that its behaviour does not work. */
 import { isUnsupported, type WatchEnd } from '../../../src/etcd/client';
 import { etcdErrors } from '../../../src/etcd/client/etcdErrors';
 import { noResponseCodes } from '../../stage/session';
@@ -30,7 +30,7 @@ export class RequestFailed extends Error {
   }
 }
 
-/** The store has done nothing wrong, but the probe cannot observe its behaviour. */
+/** The store has done nothing wrong, but the row cannot observe its behaviour. */
 export class Untestable extends Error {}
 
 /** A request failed that only prepares the data of a row. */

@@ -3,7 +3,7 @@ import { stageAt } from '../../stage/testing';
 import { VirtualMachine } from '../../testing/virtualMachine';
 import { Attempts } from './attempts';
 import { Late, RequestFailed } from './assertions';
-import type { ProbeContext } from './probeContext';
+import type { RowContext } from './rowContext';
 import { Validation } from './validation';
 
 it.each([
@@ -56,7 +56,7 @@ it('a row that the machine is too busy for makes the table incomplete', async ()
 const failing = (code: RequestFailed['code'], error: string): Promise<void> =>
   Promise.reject(new RequestFailed({ code, error }));
 
-it.each<[string, string, (ctx: ProbeContext) => Promise<void>]>([
+it.each<[string, string, (ctx: RowContext) => Promise<void>]>([
   ['an internal error', 'wrong', () => failing('internal', 'index out of sync')],
   ['a missing feature', 'unsupported', () => failing('unknown', 'sorting is not supported')],
   ['an error in its set-up', 'notTested', (ctx) => ctx.setUp(failing('internal', 'no disk'))],

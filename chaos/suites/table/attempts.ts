@@ -1,4 +1,4 @@
-/** Runs the probe of one row, with its own connection, keys and lease. */
+/** Runs one row, with its own connection, keys and lease. */
 import { withSteps, type ApiResult } from '../../../reports';
 import type { EtcdClient } from '../../../src/etcd/client';
 import {
@@ -16,8 +16,8 @@ import { unsupportedReason } from '../../cluster/targets/target';
 import { Late, RequestFailed, SetUpFailed, Untestable } from './assertions';
 import { Audit } from './audit';
 import type { Mismatch } from './mismatches';
-import type { Probe } from './probe';
-import { ProbeContext, type Deviation, type WriteMode } from './probeContext';
+import type { RowDefinition } from './rowDefinition';
+import { RowContext, type Deviation, type WriteMode } from './rowContext';
 import { layoutOf, readBack, writeNeighbours } from './surroundings';
 import { tracingTap } from './wireTrace';
 
@@ -38,7 +38,7 @@ export interface Attempt {
   readonly mismatches?: readonly Mismatch[];
   /** All messages, if the attempts are traced. */
   readonly trace?: readonly string[];
-  readonly plan?: ProbeContext['plan'];
+  readonly plan?: RowContext['plan'];
   /** The requests about keys and leases, if the row did not work. */
   readonly requests?: readonly EtcdRequest[];
   /** The requests and their responses, if the row did not work. */
@@ -67,11 +67,11 @@ export class Attempts {
     public writeMode: WriteMode,
   ) {}
 
-  /** Runs a probe. A freeze can expire its leases or its requests, so it is then run again. */
-  async run(probe: Probe, isPatient = false): Promise<Attempt> {
+  /** Runs a row. A freeze can expire its leases or its requests, so it is then run again. */
+  async run(row: RowDefinition, isPatient = false): Promise<Attempt> {
     for (let tries = 0; tries < BUSY_TRIES_MAX; tries++) {
       using time = new ResponsiveTime();
-      const attempt = await this.runOnce(probe, isPatient);
+      const attempt = await this.runOnce(row, isPatient);
       const isDoubtful =
         time.wasBusy &&
         (attempt.isOfSetUp || !['works', 'differs', 'notTested'].includes(attempt.result));
@@ -80,10 +80,10 @@ export class Attempts {
     return attemptOf(new MachineBusy());
   }
 
-  private async runOnce(probe: Probe, isPatient: boolean): Promise<Attempt> {
+  private async runOnce(row: RowDefinition, isPatient: boolean): Promise<Attempt> {
     const { stage, writeMode } = this;
     const { part, access } = stage.cluster;
-    const how = probe.needs && unsupportedReason([probe.needs], stage.target);
+    const how = row.needs && unsupportedReason([row.needs], stage.target);
     if (how !== undefined) return { result: 'notTested', how };
     const endpoint = await this.findLeader();
     const number = ++this.count;
@@ -104,8 +104,8 @@ export class Attempts {
     const audit = new Audit(root, isKubernetes, prefix);
     client.observe(audit.observer);
     new RequestLog().observe(client, recorder, stage.names);
-    const ctx = new ProbeContext(client, prefix, leaseId, {
-      source: probe.source,
+    const ctx = new RowContext(client, prefix, leaseId, {
+      source: row.source,
       writeMode,
       latencyMs: access.latency?.ms ?? 0,
       isLive: part !== undefined,
@@ -122,7 +122,7 @@ export class Attempts {
     try {
       await writeNeighbours(ctx, neighbours);
       calls.length = 0;
-      await probe.run(ctx);
+      await row.run(ctx);
       ownCalls = [...calls];
       if (audit.hasWrites) await readBack(ctx, neighbours);
       attempt = ctx.deviation ? { result: 'differs', ...ctx.deviation } : { result: 'works' };
@@ -136,7 +136,7 @@ export class Attempts {
       ...attempt,
       ...(!isClean && { mismatches, requests: audit.requests, lines: withSteps(steps()).lines }),
       ...(this.isTraced && { trace }),
-      wire: { calls: probe.isConcurrent ? [] : ownCalls, prefix },
+      wire: { calls: row.isConcurrent ? [] : ownCalls, prefix },
     };
   }
 

@@ -4,7 +4,7 @@ import { create } from '../../../src/etcd/kubernetes/requests';
 import { Audit } from './audit';
 import { unexplainedSetUp, withBlame } from './blame';
 import { mismatchOf, type SeenWatch } from './mismatches';
-import type { Row } from './rows';
+import type { Row } from './profiles';
 import type { Outcome } from './validation';
 
 const a = { key: 'r/a', value: '1', mod: 70, create: 70, version: 1 };

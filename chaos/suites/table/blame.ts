@@ -5,7 +5,7 @@
  */
 import { withMismatch } from './attempts';
 import { explains, type Mismatch } from './mismatches';
-import type { Row } from './rows';
+import type { Row } from './profiles';
 import type { Outcome } from './validation';
 
 type Entry = readonly [Row, Outcome];

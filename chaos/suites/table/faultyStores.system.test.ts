@@ -10,7 +10,7 @@ import {
   type GeneratedStore,
 } from '../../testing/alteredStores/generatedStores';
 import { RowBench } from '../../testing/alteredStores/rowBench';
-import { rowsOf, type Row } from './rows';
+import { rowsOf, type Row } from './profiles';
 import { plantsOf } from './testing/plants';
 import { whyUnnoticed } from './testing/unnoticed';
 

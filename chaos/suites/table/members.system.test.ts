@@ -13,7 +13,7 @@ import { TargetError, type Cluster } from '../../cluster/targets/target';
 import { quickTimings } from '../../testing';
 import { combined, startFront } from '../../testing/alteredStores/front';
 import { generatedStores } from '../../testing/alteredStores/generatedStores';
-import { rowsNamed } from './rows';
+import { rowsNamed } from './profiles';
 import { clustersOf, validate } from './validate';
 
 jest.setTimeout(600_000);

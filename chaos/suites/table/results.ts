@@ -8,7 +8,7 @@ import { kinds } from '../../plans/format/kinds';
 import { numbered } from '../../plans/search/results';
 import type { ProfileName } from '../../stage/workloads/profile';
 import type { ProvenFinding } from '../../stage';
-import type { Row } from './rows';
+import type { Row } from './profiles';
 import type { Validated } from './validate';
 import type { Outcome } from './validation';
 

@@ -1,5 +1,5 @@
 /**
- * Says where the behaviour of a row is documented. A probe names its source in one of these forms:
+ * Says where the behaviour of a row is documented. A row names its source in one of these forms:
  * - `RangeRequest.limit` or `KV.Txn`: the comment on that field or call in etcd's protobuf files
  * - `ErrCompacted`: an error that etcd's client recognises by its text
  * - `guarantees: revision` or `limits: request size limit`: a section of etcd's manual

@@ -2,7 +2,7 @@
 import { op } from '../../../src/history';
 import { create } from '../../../src/etcd/kubernetes/requests';
 import { ifSupported } from './assertions';
-import type { ProbeContext } from './probeContext';
+import type { RowContext } from './rowContext';
 
 export interface KeyLayout {
   /** No other row has a key with this prefix. */
@@ -24,14 +24,14 @@ export function layoutOf(number: number, isKubernetes: boolean, isAwkward: boole
     : { root, folder: 'k/', neighbours: [] };
 }
 
-export async function writeNeighbours(ctx: ProbeContext, keys: readonly string[]): Promise<void> {
+export async function writeNeighbours(ctx: RowContext, keys: readonly string[]): Promise<void> {
   const usesPuts = ctx.settings.writeMode === 'puts';
   for (const key of keys)
     await ctx.setUp(ctx.send(usesPuts ? op.put(key, 'neighbour') : create(key, 'neighbour')));
 }
 
 /** Shows the model what has become of the row's keys and of their neighbours. */
-export async function readBack(ctx: ProbeContext, neighbours: readonly string[]): Promise<void> {
+export async function readBack(ctx: RowContext, neighbours: readonly string[]): Promise<void> {
   const reads = [ctx.all, ...neighbours.map((key) => ({ key }))];
   await Promise.all(reads.map((one) => ifSupported(ctx.read(one))));
 }

@@ -10,9 +10,9 @@ import type { Incident } from '../../stage/supervisor';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { Attempts } from './attempts';
 import { mayExplain, ownMismatch } from './blame';
-import { kvProbes } from './kvProbes';
-import type { Probe } from './probe';
-import type { Row } from './rows';
+import { kvRows } from './rows/kvRows';
+import type { RowDefinition } from './rowDefinition';
+import type { Row } from './profiles';
 import { Validation, type Outcome } from './validation';
 
 interface TableRunOptions {
@@ -25,7 +25,10 @@ interface TableRunOptions {
   readonly onProgress?: (done: number, total: number, what: string) => void;
 }
 
-const anyWrite: Probe = { source: 'KV.Put', run: async (ctx) => void (await ctx.write('a=1')) };
+const anyWrite: RowDefinition = {
+  source: 'KV.Put',
+  run: async (ctx) => void (await ctx.write('a=1')),
+};
 
 export class TableRun {
   readonly incidents: Incident[] = [];
@@ -64,7 +67,7 @@ export class TableRun {
     if (status.type === 'ok') this.version = status.value.version;
     const attempts = new Attempts(stage, profile === 'kubernetes' ? profile : 'puts');
     // A store may reject puts, or accept and ignore them.
-    if (profile === 'etcd' && (await attempts.run(kvProbes['put and get']!)).result !== 'works')
+    if (profile === 'etcd' && (await attempts.run(kvRows['put and get']!)).result !== 'works')
       attempts.writeMode = 'transactions';
     attempts.isTraced = isTraced;
     return attempts;

@@ -1,4 +1,4 @@
-/** Tests the API probes of `validate` on a real etcd and on faulty stores. */
+/** Tests the API rows of `validate` on a real etcd and on faulty stores. */
 import { status } from '@grpc/grpc-js';
 import { RangeRequest } from '../../../src/api';
 import { EtcdClient } from '../../../src/etcd/client';
@@ -8,15 +8,15 @@ import { stubCluster } from '../../stage/testing';
 import { endpoints } from '../../cluster/targets/live/endpoints';
 import { etcdProcess } from '../../cluster/targets/processes/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../testing';
-import { ProbeContext } from './probeContext';
-import { rowsOf } from './rows';
-import { txnProbes } from './txnProbes';
+import { RowContext } from './rowContext';
+import { rowsOf } from './profiles';
+import { txnRows } from './rows/txnRows';
 import { validate } from './validate';
-import { probeIds } from './probeIds';
+import { rowIds } from './rowIds';
 
 jest.setTimeout(600_000);
 
-it('only one probe depends on `succeeded` of a transaction without comparisons', async () => {
+it('only one row depends on `succeeded` of a transaction without comparisons', async () => {
   const store = await FaultyStore.start({
     txn: async (request, next) => {
       const response = await next(request);
@@ -26,8 +26,8 @@ it('only one probe depends on `succeeded` of a transaction without comparisons',
   const client = new EtcdClient({ endpoints: store.urls });
   try {
     const failed: string[] = [];
-    for (const [i, [title, { run }]] of Object.entries(txnProbes).entries())
-      await run(new ProbeContext(client, `${title}/`, `${i + 1}`)).catch(() => failed.push(title));
+    for (const [i, [title, { run }]] of Object.entries(txnRows).entries())
+      await run(new RowContext(client, `${title}/`, `${i + 1}`)).catch(() => failed.push(title));
     expect(failed).toEqual(['an empty transaction']);
   } finally {
     client.close();
@@ -37,7 +37,7 @@ it('only one probe depends on `succeeded` of a transaction without comparisons',
 
 const unimplemented = { code: status.UNIMPLEMENTED };
 
-/** Returns a store's result for each probe, by probe title. */
+/** Returns a store's result for each row, by row title. */
 async function tableOf(defect: StoreDefect): Promise<ReadonlyMap<string, string>> {
   const store = await FaultyStore.start(defect);
   try {
@@ -52,7 +52,7 @@ async function tableOf(defect: StoreDefect): Promise<ReadonlyMap<string, string>
 describe('API validation of a store with one defect', () => {
   let normalTable: ReturnType<typeof tableOf> | undefined;
 
-  /** Returns the probes whose result differs from that of the store without the defect. */
+  /** Returns the rows whose result differs from that of the store without the defect. */
   async function changedBy(defect: StoreDefect): Promise<readonly string[]> {
     const [normal, table] = await Promise.all([(normalTable ??= tableOf({})), tableOf(defect)]);
     expect([...table.keys()]).toEqual([...normal.keys()]);
@@ -61,7 +61,7 @@ describe('API validation of a store with one defect', () => {
       .map(([title]) => title);
   }
 
-  it('fails exactly one probe if a future revision can be compacted', async () => {
+  it('fails exactly one row if a future revision can be compacted', async () => {
     let isCompacted = false;
     const compacted = Object.assign(new Error(), {
       code: status.OUT_OF_RANGE,
@@ -107,7 +107,7 @@ describe('API validation of a store with one defect', () => {
       'rejects deletes outside transactions',
       { deleteRange: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) },
     ],
-  ])('fails only put and delete probes if the store %s', async (_, defect) => {
+  ])('fails only put and delete rows if the store %s', async (_, defect) => {
     const changed = await changedBy(defect);
     expect(changed.length).toBeGreaterThan(0);
     expect(changed.filter((title) => !/\b(?:put|delete)\b/.test(title))).toEqual([]);
@@ -180,7 +180,7 @@ describeWithEtcd('the API table of a real etcd', () => {
   });
 });
 
-it('every title that has a stable id belongs to an existing API probe', () => {
+it('every title that has a stable id belongs to an existing row', () => {
   const titles = rowsOf('etcd').map(({ title }) => title);
-  expect(titles).toEqual(expect.arrayContaining(Object.keys(probeIds)));
+  expect(titles).toEqual(expect.arrayContaining(Object.keys(rowIds)));
 });

@@ -8,8 +8,8 @@ import { runTest, type ClusterTest, type MakeCluster, type RunTestOptions } from
 import type { Incident } from '../../stage/supervisor';
 import { TargetError, type Cluster } from '../../cluster/targets/target';
 import { unexplainedSetUp, withBlame } from './blame';
-import { TIMEOUT_MS } from './probeContext';
-import { rowsOf, type Row } from './rows';
+import { TIMEOUT_MS } from './rowContext';
+import { rowsOf, type Row } from './profiles';
 import { sourceOf } from './sources';
 import { TableRun } from './tableRun';
 import type { Outcome } from './validation';

@@ -8,15 +8,15 @@
  * that of an event with a longer wait.
  */
 import { MachineBusy } from '../../time/clock';
-import { proofs, standingOf, type Recurrence } from '../../plans/triage/confirmation';
+import { proofs, confirmationStateOf, type Recurrence } from '../../plans/triage/confirmation';
 import { stopReasonOf, type Stage } from '../../stage';
 import { Supervisor, type Incident } from '../../stage/supervisor';
 import { SETTLE_MS } from '../../cluster/targets/logs/survivedPanics';
 import { pause } from '../../time/wait';
 import type { Attempt, Attempts } from './attempts';
-import { risks } from './probe';
-import { TIMEOUT_MS } from './probeContext';
-import type { Row } from './rows';
+import { risks } from './rowDefinition';
+import { TIMEOUT_MS } from './rowContext';
+import type { Row } from './profiles';
 
 export interface Outcome extends Attempt {
   /** The hang or crash that this row causes. */
@@ -52,7 +52,7 @@ export class Validation {
   /** For each row that has got no response, whether that recurred in each of its runs alone. */
   private readonly timeouts = new Map<Row, Recurrence[]>();
   private readonly supervisor: Supervisor;
-  /** Whether the store has had no probe since its last restart. */
+  /** Whether the store has had no row since its last restart. */
   private isFresh = false;
   private givenUpReason: string | undefined;
 
@@ -176,7 +176,7 @@ export class Validation {
     if (!isSilent(attempt)) return false;
     const recurrences = this.timeouts.get(row)?.concat(true) ?? [];
     this.timeouts.set(row, recurrences);
-    return standingOf(proofs.timeoutOfRow, recurrences) === 'alone';
+    return confirmationStateOf(proofs.timeoutOfRow, recurrences) === 'alone';
   }
 
   /** Whether the store also fails if it only gets the supervisor's requests for this long. */

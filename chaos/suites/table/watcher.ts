@@ -1,4 +1,4 @@
-/** The watch stream of a probe, with the responses that etcd's Go client would deliver. */
+/** The watch stream of a row, with the responses that etcd's Go client would deliver. */
 import { Event_EventType, KeyValue, type WatchResponse } from '../../../src/api';
 import { counted } from '../../../src/base/helpers/words';
 import {
@@ -13,8 +13,8 @@ import type { EtcdKeyValue } from '../../../src/history';
 import { pause, pollUntil } from '../../time/wait';
 import { assertEqual, assertThat, isRejection, Late, RequestFailed } from './assertions';
 import type { SeenWatch } from './mismatches';
-import type { Probe } from './probe';
-import type { ProbeContext } from './probeContext';
+import type { RowDefinition } from './rowDefinition';
+import type { RowContext } from './rowContext';
 
 export interface SeenEvent {
   readonly isPut: boolean;
@@ -40,7 +40,7 @@ export class Watcher implements Disposable {
   private end: WatchEnd | undefined;
   private onCreated: (() => void) | undefined;
 
-  constructor(private readonly ctx: ProbeContext) {
+  constructor(private readonly ctx: RowContext) {
     this.stream = ctx.client.watch(
       {
         onResponse: (response) => this.receive(response),
@@ -74,7 +74,7 @@ export class Watcher implements Disposable {
     }
   }
 
-  /** Creates a watch and returns its id. Without a key, it watches all keys of the probe. */
+  /** Creates a watch and returns its id. Without a key, it watches all keys of the row. */
   async create(init: Partial<WatchInit> = {}): Promise<bigint> {
     const { length } = this.responses;
     const creation = () => this.responses.slice(length).find(({ created }) => created);
@@ -211,8 +211,8 @@ function eventsOf({ events, watchId }: WatchResponse): readonly SeenEvent[] {
 }
 
 export function watching(
-  run: (ctx: ProbeContext, watcher: Watcher) => Promise<void>,
-): Probe['run'] {
+  run: (ctx: RowContext, watcher: Watcher) => Promise<void>,
+): RowDefinition['run'] {
   return async (ctx) => {
     using watcher = new Watcher(ctx);
     return await run(ctx, watcher);

@@ -4,7 +4,7 @@ import { Stage } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
 import { Attempts, withMismatch, type Attempt } from '../../suites/table/attempts';
-import type { Row } from '../../suites/table/rows';
+import type { Row } from '../../suites/table/profiles';
 import { quickTimings } from '..';
 import { startFront, type Alteration } from './front';
 

@@ -4,7 +4,7 @@ import { pause, settleAll } from '../wait';
 import { Admission, SAMPLE_MS } from './admission';
 
 /** Starts work in the order of arrival, and runs as much at once as the machine has room for. */
-export class Turns {
+export class ConcurrencyLimiter {
   private readonly admission: Admission;
   private queue: Promise<void> = Promise.resolve();
   private runningCount = 0;

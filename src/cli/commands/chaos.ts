@@ -19,7 +19,7 @@ import { closest, unknownName } from '../usage/names';
 import { adding, Mistake, replacing, withoutFlag, withoutOperand } from '../usage/mistake';
 import { parseShard } from '../numbers';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
-import { allowHelp } from '../verify/storeInUse';
+import { allowHelp } from '../verify/liveCluster';
 import { runPreset } from '../runPreset';
 import { printWarning } from '../output';
 

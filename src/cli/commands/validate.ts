@@ -8,7 +8,7 @@ import {
   type Validation,
 } from '../../../chaos/run/baseline/validation';
 import { failureOfRow, resultsOfTable } from '../../../chaos/suites/table/results';
-import { rowsNamed } from '../../../chaos/suites/table/rows';
+import { rowsNamed } from '../../../chaos/suites/table/profiles';
 import { clustersOf, validateFully } from '../../../chaos/suites/table/validate';
 import {
   apiMarkdown,
@@ -34,7 +34,7 @@ import { htmlFlag, jsonFlag, newCommand, type Flags, type OptionsOf } from '../f
 import { knownFlags, markKnown } from '../knownOptions';
 import { readRecord, recordFileOf, storeRecord } from '../knownRecords';
 import { writeMarkdownSection } from '../markdownSection';
-import { allowHelp } from '../verify/storeInUse';
+import { allowHelp } from '../verify/liveCluster';
 import { scratchDirectory } from '../scratchDirectory';
 import { printJson, printWarning } from '../output';
 

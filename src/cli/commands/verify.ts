@@ -24,7 +24,7 @@ import { examples, onRequest, paragraph, runExitCodes } from '../help/layout';
 import { duration } from '../units';
 import { Mistake, withoutOperand } from '../usage/mistake';
 import { type Flags, type OptionsOf, newCommand, requireOnly } from '../flags';
-import { allowHelp } from '../verify/storeInUse';
+import { allowHelp } from '../verify/liveCluster';
 import { chaosInvocationOf, runChaos, scenarioFlags } from './chaos';
 
 const helpSections = [

@@ -8,7 +8,7 @@ import { withProgram } from '../../etcd/client/testing/withProgram';
 import { EtcdClient } from '../../etcd/client';
 import { AuthService } from '../../api';
 import { UsageError } from '../../base/runtime/command/usageError';
-import { withAllowance } from './storeInUse';
+import { withAllowance } from './liveCluster';
 import { parseTarget, withAccess } from './target';
 import { FaultyStore, type StoreDefect } from '../../../chaos/testing/faultyStores/faultyStore';
 

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { profileNames, type TargetChoice } from '../../../chaos';
 import { UsageError } from '../../base/runtime/command/usageError';
 import { withEtcdFlags, withMemberOptions, parseEtcdFlags, memberFlags } from './memberOptions';
-import { withAllowance, allowanceFlags } from './storeInUse';
+import { withAllowance, allowanceFlags } from './liveCluster';
 import { parseTarget, withAccess, accessFlags } from './target';
 import { chosenTarget, endpointsFlag } from './targetChoice';
 import type { Flags, OptionsOf } from '../flags';

@@ -167,12 +167,12 @@ describe('the simulated network', () => {
 
   it('delivers intercepted copies of messages a second time when they are released', () => {
     const setup = new TestNetwork();
-    const catcher = { to: 2, type: 'snapshot', copies: true, left: 2 } as const;
-    const activeCatcher = { ...catcher };
-    setup.network.intercept(activeCatcher);
+    const interceptor = { to: 2, type: 'snapshot', copies: true, left: 2 } as const;
+    const activeInterceptor = { ...interceptor };
+    setup.network.intercept(activeInterceptor);
     setup.send(3).run();
     expect(setup.arrived).toEqual([0, 1, 2]);
-    setup.network.releaseCaught(activeCatcher);
+    setup.network.releaseCaught(activeInterceptor);
     setup.run();
     expect(setup.arrived).toEqual([0, 1, 2, 0, 1]);
     expect(setup.counts.doubled).toBe(2);

@@ -54,7 +54,7 @@ interface InFlightMessage {
 }
 
 /** Intercepts the next messages of one type to a member, to deliver them later. */
-export interface Catcher {
+export interface Interceptor {
   readonly to: NodeId;
   readonly type: MessageType;
   /** If true, the messages are also delivered normally, so the release duplicates them. */
@@ -88,7 +88,7 @@ interface Link {
 export class SimNetwork implements EventHandler {
   private readonly links: Link[] = [];
   private readonly mailboxes: (Mailbox | undefined)[] = [];
-  private readonly catchers = new Map<Catcher, CaughtMessage[]>();
+  private readonly interceptors = new Map<Interceptor, CaughtMessage[]>();
   /** Extra delay, indexed by receiver. */
   private readonly extraDelaysUs: number[];
   private extraLossPercent = 0;
@@ -172,14 +172,14 @@ export class SimNetwork implements EventHandler {
     if (link.holds > 0 && --link.holds === 0) this.releaseHeld(link);
   }
 
-  intercept(catcher: Catcher): void {
-    this.catchers.set(catcher, []);
+  intercept(interceptor: Interceptor): void {
+    this.interceptors.set(interceptor, []);
   }
 
-  /** Delivers the messages that `catcher` intercepted, in order, and stops intercepting. */
-  releaseCaught(catcher: Catcher): void {
-    const caught = this.catchers.get(catcher) ?? [];
-    this.catchers.delete(catcher);
+  /** Delivers the messages that `interceptor` intercepted, in order, and stops intercepting. */
+  releaseCaught(interceptor: Interceptor): void {
+    const caught = this.interceptors.get(interceptor) ?? [];
+    this.interceptors.delete(interceptor);
     for (const { link, flight } of caught) this.deliverAt(this.scheduler.nowUs, link, flight);
   }
 
@@ -196,7 +196,7 @@ export class SimNetwork implements EventHandler {
 
   /** Ends every fault: no message is cut, held, lost or duplicated from now on. */
   heal(): void {
-    for (const catcher of this.catchers.keys()) this.releaseCaught(catcher);
+    for (const interceptor of this.interceptors.keys()) this.releaseCaught(interceptor);
     for (const link of this.links) {
       link.cuts = 0;
       link.holds = 0;
@@ -232,7 +232,7 @@ export class SimNetwork implements EventHandler {
       link.held.push(flight);
       return;
     }
-    if (this.catchers.size > 0 && this.catches(link, flight)) return;
+    if (this.interceptors.size > 0 && this.catches(link, flight)) return;
     const mailbox = this.mailboxes[link.to];
     if (mailbox === undefined) {
       this.drop(link, flight.message, 'down');
@@ -254,12 +254,13 @@ export class SimNetwork implements EventHandler {
   private catches(link: Link, flight: InFlightMessage): boolean {
     const { message } = flight;
     const type = message.kind === 'raft' ? message.message.type : 'snapshot';
-    for (const [catcher, caught] of this.catchers) {
-      if (catcher.left === 0 || catcher.to !== link.to || catcher.type !== type) continue;
-      if (catcher.copies && !mayBeDuplicated(message)) continue;
-      catcher.left--;
+    for (const [interceptor, caught] of this.interceptors) {
+      if (interceptor.left === 0 || interceptor.to !== link.to || interceptor.type !== type)
+        continue;
+      if (interceptor.copies && !mayBeDuplicated(message)) continue;
+      interceptor.left--;
       caught.push({ link, flight });
-      if (!catcher.copies) return true;
+      if (!interceptor.copies) return true;
       this.observer.doubled();
     }
     return false;

@@ -70,9 +70,9 @@ export function injectDeviceFault(faults: InjectedFaults, fault: DeviceFault): v
     }
     case 'catch': {
       const { message: type, count: left, copy: copies = false } = fault;
-      const catcher = { to: id, type, copies, left };
-      network.intercept(catcher);
-      return undoLater(() => network.releaseCaught(catcher));
+      const interceptor = { to: id, type, copies, left };
+      network.intercept(interceptor);
+      return undoLater(() => network.releaseCaught(interceptor));
     }
   }
 }

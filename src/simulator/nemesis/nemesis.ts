@@ -8,7 +8,7 @@ import type { SimCluster } from '../cluster/simCluster';
 import type { AskFault, SimFault, HuntFault, HuntMoment, InterruptFault } from '../plan/faults';
 import { injectDeviceFault } from './deviceFaults';
 import { MembershipFaults } from './membershipFaults';
-import { Hunter } from './hunter';
+import { StateTriggers } from './stateTriggers';
 import type { CoverageMark } from './marks';
 import { cutLinks, pairs, type DirectedLink } from '../plan/partitions';
 import type { Outsider, ResolvedOutsider, SimOperation, PlannedKind } from '../plan/plan';
@@ -29,7 +29,7 @@ const countersByTrigger: Partial<Record<HuntMoment, CoverageMark>> = {
 const FIRST_CLIENT = 500;
 
 export class Nemesis {
-  readonly hunter: Hunter;
+  readonly triggers: StateTriggers;
   readonly membership: MembershipFaults;
   private readonly faults: InjectedFaults;
   private nextClient = FIRST_CLIENT;
@@ -41,7 +41,9 @@ export class Nemesis {
   ) {
     this.faults = new InjectedFaults(world);
     this.membership = new MembershipFaults(world, this.faults);
-    this.hunter = new Hunter(world, (target, fault) => this.injectTriggered(target, fault));
+    this.triggers = new StateTriggers(world, (target, fault) =>
+      this.injectTriggered(target, fault),
+    );
   }
 
   plan(faults: readonly SimFault[]): void {
@@ -160,7 +162,7 @@ export class Nemesis {
       case 'interrupt':
       case 'hunt':
       case 'ask':
-        return faults.inject(fault, [], fault.forMs, () => this.hunter.arm(fault));
+        return faults.inject(fault, [], fault.forMs, () => this.triggers.arm(fault));
       default:
         return injectDeviceFault(faults, fault);
     }

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { faults } from '../../faults/faults';
-import { Scene } from '../../../plans/execute/scene';
+import { Execution } from '../../../plans/execute/execution';
 import { Sender } from '../../../plans/execute/sender';
 import { observeOutage } from '../../../plans/search/outage';
 import { Stage } from '../../../stage';
@@ -72,13 +72,13 @@ describeWithEtcd('a companion process that the members depend on', () => {
   }, 60_000);
 
   it('is restarted after a process crash, to find out whether the store recovers', async () => {
-    const scene = new Scene(
+    const execution = new Execution(
       stage.cluster,
       new Sender(stage.connect(), '', 0n),
       stage.signal,
       20_000,
     );
-    const afterRestart = async () => (await observeOutage(scene, stage.signal)).afterRestart;
+    const afterRestart = async () => (await observeOutage(execution, stage.signal)).afterRestart;
     await crashCompanion(stage.cluster);
     expect(await afterRestart()).toBe('serves');
 

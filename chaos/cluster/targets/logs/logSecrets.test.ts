@@ -7,8 +7,8 @@ import { candidateIssues } from '../../../../reports/defects/upstream';
 import { MIB } from '../../../../src/base/helpers/sizes';
 import { maskFile } from '../../../../src/base/runtime/secretFiles';
 import { noteVariables, withoutSecrets } from '../../../../src/base/runtime/secrets';
-import { crashFinding, crashOf, isSameSite, panicFields } from '../../../stage/checks/crash';
-import { offenceOfCrash } from '../../../stage/script/script';
+import { crashFinding, crashOf, isSameLocation, panicFields } from '../../../stage/checks/crash';
+import { observedCrash } from '../../../stage/script/script';
 import { superviseLog } from './logFiles';
 import { endOfLog, fileTail } from '../processes/memberProcess';
 
@@ -73,12 +73,12 @@ it('a masked panic message still matches its upstream issue', () => {
 
 it('the signature, the plan and the script of a crash hold no secret of its message', () => {
   const { signature, title, observed, crash } = findingIn(`panic: wrong: ${START}${END}\n`);
-  const outputs = [signature, title, observed, panicFields(crash!), offenceOfCrash(crash!)];
+  const outputs = [signature, title, observed, panicFields(crash!), observedCrash(crash!)];
   expect(JSON.stringify(outputs)).not.toContain('MadeUp');
 });
 
 it('a crash repeats that of an older stored plan, which holds the message', () => {
   const { crash } = findingIn('panic: index 7 is missing\n');
-  expect(isSameSite({ reason: 'panic: index 9 is missing' }, crash!)).toBe(true);
-  expect(isSameSite({ reason: 'panic: other' }, crash!)).toBe(false);
+  expect(isSameLocation({ reason: 'panic: index 9 is missing' }, crash!)).toBe(true);
+  expect(isSameLocation({ reason: 'panic: other' }, crash!)).toBe(false);
 });

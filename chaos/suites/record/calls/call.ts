@@ -7,7 +7,7 @@ import { keyOf, type Fact, type Recording, type Seen } from '../facts';
 import { formsOf, type Form } from './forms';
 import { leases } from './samples';
 import { conditionsOf, type Setting } from './settings';
-import type { Site } from './site';
+import type { RecordTestbed } from './testbed';
 
 export interface Call extends Form {
   readonly rpc: Rpc;
@@ -63,13 +63,13 @@ export function seenOf(call: Call, setting: Setting, recording: Recording | unde
 
 /** Waits until each call has ended, or is left open by the store. */
 export async function sendAll(
-  site: Site,
+  testbed: RecordTestbed,
   batch: readonly Call[],
   setting: Setting,
 ): Promise<readonly RawCall[]> {
   const hasQuorum = setting.state !== 'noQuorum';
-  const start = await site.senderFor(setting);
-  if (hasQuorum) await site.settle(setting.way);
+  const start = await testbed.senderFor(setting);
+  if (hasQuorum) await testbed.settle(setting.way);
   const sent = batch.map(({ rpc, request }) => start(rpc.name, request));
   const due = (isDue: (call: Call) => unknown) =>
     sent.filter((_, i) => hasQuorum && isDue(batch[i]!));

@@ -14,8 +14,8 @@ import { allCalls, factOf, seenOf, sendAll, type Call } from './call';
 import { endpointFacts } from './endpoints';
 import type { Form } from './forms';
 import { conditionsOf, type Setting } from './settings';
-import type { Site } from './site';
-import { Sites } from './sites';
+import type { RecordTestbed } from './testbed';
+import { TestbedProvider } from './testbedProvider';
 
 export interface Round {
   readonly setting: Setting;
@@ -39,7 +39,7 @@ function inBatches(calls: readonly Call[], size: number): readonly (readonly Cal
 }
 
 export class CallRecorder {
-  private readonly sites: Sites;
+  private readonly testbeds: TestbedProvider;
   private readonly fatalCalls: Call[] = [];
   private readonly needed: ReadonlySet<string> | undefined;
   private readonly hasQuorum: boolean;
@@ -50,7 +50,7 @@ export class CallRecorder {
     private readonly context: PartContext,
     private readonly rounds: readonly Round[],
   ) {
-    this.sites = new Sites(
+    this.testbeds = new TestbedProvider(
       recording,
       context,
       rounds.map(({ setting }) => setting),
@@ -63,10 +63,12 @@ export class CallRecorder {
   }
 
   async record(): Promise<void> {
-    await using sites = this.sites;
-    const site = await sites.current();
-    await this.recordEndpoints(site);
-    const rounds = this.rounds.map((round) => [this.callsOf(round, site), round.setting] as const);
+    await using testbeds = this.testbeds;
+    const testbed = await testbeds.current();
+    await this.recordEndpoints(testbed);
+    const rounds = this.rounds.map(
+      (round) => [this.callsOf(round, testbed), round.setting] as const,
+    );
     const isHarmless = ({ isRead }: Call): boolean => isRead || !this.hasQuorum;
     // The reads come first, because they find the data as the restart or the snapshot left it.
     for (const [calls, setting] of rounds)
@@ -91,8 +93,8 @@ export class CallRecorder {
     return calls.filter((_, i) => reasons[i] === undefined);
   }
 
-  private callsOf({ kinds, setting }: Round, { fixture }: Site): readonly Call[] {
-    const { avoided, unavailable } = this.sites;
+  private callsOf({ kinds, setting }: Round, { fixture }: RecordTestbed): readonly Call[] {
+    const { avoided, unavailable } = this.testbeds;
     const calls = allCalls().filter(
       ({ kind, rpc, name }) => kinds.includes(kind) && this.isNeeded(rpc.name, name),
     );
@@ -111,24 +113,25 @@ export class CallRecorder {
   }
 
   /** Metrics appear with the calls that they count, so they are read before any is sent. */
-  private async recordEndpoints(site: Site): Promise<void> {
+  private async recordEndpoints(testbed: RecordTestbed): Promise<void> {
     const settings = this.rounds
       .filter(
-        ({ setting, kinds }) => kinds.includes('ordinary') && !this.sites.unavailable.has(setting),
+        ({ setting, kinds }) =>
+          kinds.includes('ordinary') && !this.testbeds.unavailable.has(setting),
       )
       .map(({ setting }) => setting)
       .filter(({ way, login }) => way !== 'gateway' && login === undefined);
     const { caller, state } = settings[0] ?? {};
-    if (this.hasQuorum) await site.fixture.setAuth(caller !== undefined);
+    if (this.hasQuorum) await testbed.fixture.setAuth(caller !== undefined);
     const factsAt = async (way: Setting['way']): Promise<readonly Fact[]> => {
-      if (this.hasQuorum) await site.settle(way);
+      if (this.hasQuorum) await testbed.settle(way);
       const conditions = conditionsOf({ caller: caller && 'nobody', way, state });
-      return endpointFacts(site.clientAt({ way }), conditions, this.isNeeded);
+      return endpointFacts(testbed.clientAt({ way }), conditions, this.isNeeded);
     };
     const facts = await Promise.all([...new Set(settings.map(({ way }) => way))].map(factsAt));
-    await site.hasCrashed(facts.flat().some(({ seen }) => seen['outcome'] === 'no response'));
-    if (this.recording.addCrashOf(site.cluster, 'read the metrics and the health endpoints'))
-      return this.sites[Symbol.asyncDispose]();
+    await testbed.hasCrashed(facts.flat().some(({ seen }) => seen['outcome'] === 'no response'));
+    if (this.recording.addCrashOf(testbed.cluster, 'read the metrics and the health endpoints'))
+      return this.testbeds[Symbol.asyncDispose]();
     for (const fact of facts.flat()) this.recording.add(fact);
   }
 
@@ -179,23 +182,23 @@ export class CallRecorder {
 
   /** Returns what each call has done; undefined if the cluster is no longer as it was. */
   private async observe(
-    site: Site,
+    testbed: RecordTestbed,
     calls: readonly Call[],
     setting: Setting,
   ): Promise<readonly Seen[] | undefined> {
-    const { fixture, admin } = site;
+    const { fixture, admin } = testbed;
     const { term } = fixture;
-    let sent = await sendAll(site, calls, setting);
-    if (calls[0]!.service === 'Cluster' && sent.some(isDisturbed) && (await site.untilMature()))
-      sent = await sendAll(site, calls, setting);
+    let sent = await sendAll(testbed, calls, setting);
+    if (calls[0]!.service === 'Cluster' && sent.some(isDisturbed) && (await testbed.untilMature()))
+      sent = await sendAll(testbed, calls, setting);
     const seen = sent.map((call) => seenIn(call, fixture.rewrite));
-    if (!this.hasQuorum) return (await site.hasCrashed(true)) ? undefined : seen;
+    if (!this.hasQuorum) return (await testbed.hasCrashed(true)) ? undefined : seen;
     // Whether a refused call has an effect anyway is recorded in the simpler settings.
     const isRefused =
       (conditionsOf(setting).length > 1 || setting.way === 'learner') &&
       seen.every(({ outcome }) => outcome === 'denied' || outcome === 'unsupported');
     const changes = isRefused ? [] : [...(await fixture.undo(calls[0]!.isRead ? [] : sent))];
-    const hasCrashed = await site.hasCrashed(
+    const hasCrashed = await testbed.hasCrashed(
       admin.disturbedRpc !== undefined || sent.some(isDisturbed),
     );
     if (hasCrashed || admin.disturbedRpc || fixture.term !== term) return undefined;
@@ -208,11 +211,11 @@ export class CallRecorder {
     setting: Setting,
     hasHung = false,
   ): Promise<void> {
-    const { recording, sites, fatalCalls } = this;
+    const { recording, testbeds, fatalCalls } = this;
     const calls = this.without(wanted, (call) => this.whyFatal(call));
     if (calls.length === 0) return;
-    const site = await sites.current();
-    const seen = await this.observe(site, calls, setting);
+    const testbed = await testbeds.current();
+    const seen = await this.observe(testbed, calls, setting);
     if (seen !== undefined) {
       const hasActed = (one: Seen): boolean =>
         one['outcome'] === 'served' || Object.keys(one).some((field) => field.startsWith('after.'));
@@ -224,22 +227,22 @@ export class CallRecorder {
       }
       return;
     }
-    const isSilent = site.admin.disturbedRpc !== undefined;
-    const isFatal = (await site.hasCrashed(false)) || (hasHung && isSilent);
-    await sites[Symbol.asyncDispose]();
+    const isSilent = testbed.admin.disturbedRpc !== undefined;
+    const isFatal = (await testbed.hasCrashed(false)) || (hasHung && isSilent);
+    await testbeds[Symbol.asyncDispose]();
     if (!isFatal) {
       if (++this.disturbanceCount > DISTURBANCES_MAX + fatalCalls.length) throw new MachineBusy();
       return this.recordBatch(calls, setting, isSilent);
     }
-    if (calls.length === 1) return this.addIncident(site, calls[0]!, setting);
+    if (calls.length === 1) return this.addIncident(testbed, calls[0]!, setting);
     const countBefore = fatalCalls.length;
     for (const batch of inBatches(calls, Math.floor(Math.sqrt(calls.length))))
       await this.recordBatch(batch, setting, hasHung);
     const action = [`send ${calls.length} calls at once`, ...conditionsOf(setting)].join(' ');
-    if (fatalCalls.length === countBefore) recording.addCrashOf(site.cluster, action);
+    if (fatalCalls.length === countBefore) recording.addCrashOf(testbed.cluster, action);
   }
 
-  private addIncident({ cluster, fixture }: Site, call: Call, setting: Setting): void {
+  private addIncident({ cluster, fixture }: RecordTestbed, call: Call, setting: Setting): void {
     const { recording } = this;
     const subject = call.rpc.name;
     const action = [subject, fixture.resolve(call.request), ...conditionsOf(setting)].join(' ');

@@ -13,7 +13,7 @@ import type { RunningCluster } from '../../../cluster/targets/target';
 import { clientTlsOf } from '../../../cluster/targets/tlsFiles';
 import { pollUntil } from '../../../time/wait';
 import { isDisturbed } from '../calls/admin';
-import { helpTextsOf, quickCluster, requireFlag } from '../calls/site';
+import { helpTextsOf, quickCluster, requireFlag } from '../calls/testbed';
 import type { Part, PartContext, Recording } from '../facts';
 
 const TIMEOUT_MS = 3_000;

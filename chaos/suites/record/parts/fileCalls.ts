@@ -7,7 +7,7 @@ import { Stage, Unsupported } from '../../../stage';
 import { maskedName } from '../../../cluster/targets/fileCalls/fileGate';
 import { shortLog } from '../../../cluster/targets/makeTarget';
 import { unsupportedReason } from '../../../cluster/targets/target';
-import { quickCluster } from '../calls/site';
+import { quickCluster } from '../calls/testbed';
 import type { Part, PartContext, Recording, Seen } from '../facts';
 
 /** A member may write to its files a little after a request has ended. */

@@ -1,6 +1,6 @@
 /** Records the flags and feature gates of a store with their defaults, as its help gives them. */
 import { Unsupported } from '../../../stage';
-import { helpTextsOf } from '../calls/site';
+import { helpTextsOf } from '../calls/testbed';
 import type { Part, Seen } from '../facts';
 import { stableText } from '../observe';
 

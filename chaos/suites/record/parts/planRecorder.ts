@@ -6,7 +6,7 @@ import { collectingTap, type WireCall } from '../../../../src/etcd/client/wireTa
 import { hasFault, requestOf, type Plan } from '../../../plans/format/plan';
 import { describePlanned } from '../../../plans/format/traits';
 import { mayWrite } from '../../../plans/execute/expected';
-import type { Observer, Scene } from '../../../plans/execute/scene';
+import type { Observer, Execution } from '../../../plans/execute/execution';
 import { isDisturbed } from '../calls/admin';
 import { keyOf, type Fact } from '../facts';
 import { abridged, seenIn } from '../observe';
@@ -44,7 +44,7 @@ export class PlanRecorder implements Observer {
     return send().finally(() => (this.current = undefined));
   };
 
-  async beforeStep(index: number, scene: Scene): Promise<void> {
+  async beforeStep(index: number, execution: Execution): Promise<void> {
     const { steps } = this.plan;
     const [last, next] = [steps[index - 1], steps[index]];
     // Events arrive in the background, and must not race with a fault or with the end of the plan.
@@ -52,7 +52,7 @@ export class PlanRecorder implements Observer {
     const isCatchingUp = last?.f === 'watch' && last.value.revision;
     const endsWatch =
       next === undefined || hasFault(next) || next.f === 'unwatch' || next.f === 'close';
-    if (isCatchingUp || (hasWatch && endsWatch)) await this.untilQuiet(scene);
+    if (isCatchingUp || (hasWatch && endsWatch)) await this.untilQuiet(execution);
     this.stepCount = Math.min(index + 1, steps.length);
   }
 
@@ -77,11 +77,11 @@ export class PlanRecorder implements Observer {
     return numbered.sort((a, b) => a.step!.plan.steps.length - b.step!.plan.steps.length);
   }
 
-  private async untilQuiet(scene: Scene): Promise<void> {
+  private async untilQuiet(execution: Execution): Promise<void> {
     const messageCount = (): number => sum(this.calls.map(({ call }) => call.messages.length));
     for (let tries = 0, count = -1; tries < QUIET_TRIES && count !== messageCount(); tries++) {
       count = messageCount();
-      await scene.sleep(QUIET_MS);
+      await execution.sleep(QUIET_MS);
     }
   }
 }

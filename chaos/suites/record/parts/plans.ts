@@ -48,7 +48,7 @@ export function planPart(title: string, plan: Plan, isResized = true): Part {
     name: `${title} (${crc32(planText(plan)).toString(16)})`,
     isEssential: !isResized,
     record: async (recording, { open, signal }) => {
-      const { scope, groundUntil } = await open();
+      const { scope, executorUntil } = await open();
       // The runner would wait in vain for its login. The calls show whether a build has lost that.
       if (
         isResized &&
@@ -64,7 +64,7 @@ export function planPart(title: string, plan: Plan, isResized = true): Part {
       const observer = new PlanRecorder(own, title);
       // The plan goes on after every failure, so the model excuses nothing.
       const options = { isKnown: () => true, lastPhase: 'steps', observer } as const;
-      const { failure, doubt, lines } = await groundUntil(signal).run(own, options);
+      const { failure, doubt, lines } = await executorUntil(signal).run(own, options);
       for (const fact of observer.facts(failure?.crash !== undefined)) recording.add(fact);
       if (failure?.crash)
         recording.incidents.push({

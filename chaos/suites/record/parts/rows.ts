@@ -4,7 +4,7 @@ import { groupBy } from '../../../../src/base/helpers/lists';
 import type { Outcome } from '../../table/validation';
 import type { Part, Seen } from '../facts';
 import { abridged, seenIn, SET, withoutNumbers, type Rewrite } from '../observe';
-import { rowsOf } from '../../table/rows';
+import { rowsOf } from '../../table/profiles';
 import { isDisturbed } from '../calls/admin';
 
 /** The results of a row, from the best to the worst. */

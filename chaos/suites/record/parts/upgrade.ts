@@ -22,7 +22,7 @@ import {
 import { unsupportedReason, type Cluster } from '../../../cluster/targets/target';
 import { MachineBusy } from '../../../time/clock';
 import { base64 } from '../calls/samples';
-import { quickCluster, Site } from '../calls/site';
+import { quickCluster, RecordTestbed } from '../calls/testbed';
 import type { Part, PartContext, Recording, Seen } from '../facts';
 import { withoutNumbers } from '../observe';
 
@@ -45,14 +45,14 @@ function clusterOf(choice: TargetChoice, { directory, signal }: PartContext): Pr
 }
 
 /** Restarts one member after the other with a build, and compares the data of each. */
-async function roll(site: Site, build: Cluster): Promise<Seen> {
-  const { cluster, fixture, admin } = site;
+async function roll(testbed: RecordTestbed, build: Cluster): Promise<Seen> {
+  const { cluster, fixture, admin } = testbed;
   const seen = { outcome: 'served' };
-  for (const name of site.names) {
+  for (const name of testbed.names) {
     cluster.useBuildOf!(name, build);
-    await site.restart([name], 'stop');
-    await site.findLeader();
-    Object.assign(seen, await fixture.lossesAt(site.clientOf(name)));
+    await testbed.restart([name], 'stop');
+    await testbed.findLeader();
+    Object.assign(seen, await fixture.lossesAt(testbed.clientOf(name)));
     // The members that follow must get this write from a cluster of both builds.
     await admin.send('Put', { key: base64(name) });
     await fixture.remember();
@@ -76,22 +76,24 @@ async function recordRolls(
     throw new Unsupported('an upgrade needs two targets of the same kind, name and size');
   const steps = minorSteps(baseline, choice);
   if (steps < 0 || steps > 1) throw new Unsupported('etcd upgrades only to the next minor version');
-  await using site = new Site(await older.start(signal), signal);
-  const [follower] = await site.findLeader();
+  await using testbed = new RecordTestbed(await older.start(signal), signal);
+  const [follower] = await testbed.findLeader();
   if (follower !== undefined && older.capabilities.has('rejoin'))
-    await site.admin.insist('MemberPromote', { ID: String(await site.rejoinAsLearner(follower)) });
-  await site.fixture.create();
-  await site.fixture.setAuth(true);
-  await site.fixture.remember();
+    await testbed.admin.insist('MemberPromote', {
+      ID: String(await testbed.rejoinAsLearner(follower)),
+    });
+  await testbed.fixture.create();
+  await testbed.fixture.setAuth(true);
+  await testbed.fixture.remember();
   if (steps > 0)
     recording.skipped.push('etcd returns to an older minor version only by a downgrade');
   for (const subject of steps > 0 ? [UPGRADE] : [UPGRADE, ROLLBACK]) {
-    const seen = await roll(site, subject === UPGRADE ? newer : older).catch(
+    const seen = await roll(testbed, subject === UPGRADE ? newer : older).catch(
       (error: Error): Seen => {
         if (signal.aborted || isInternalError(error) || error instanceof MachineBusy) throw error;
         if (error instanceof TemplateError)
           throw new Unsupported('the cluster files differ in their layout');
-        const [exit] = site.cluster.unexpectedExits();
+        const [exit] = testbed.cluster.unexpectedExits();
         return {
           outcome: 'rejected',
           error: withoutNumbers((exit && crashOf(exit).reason) ?? error.message),

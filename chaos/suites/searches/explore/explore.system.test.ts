@@ -15,7 +15,7 @@ import type { Plan } from '../../../plans/format/plan';
 import { readPlan } from '../../../plans/format/planFile';
 import { access } from '../../../plans/draw/requests';
 import type { Failure } from '../../../plans/execute/failure';
-import { Ground } from '../../../plans/execute/ground';
+import { Executor } from '../../../plans/execute/executor';
 import { runControls } from '../../../plans/search/controls';
 
 jest.setTimeout(600_000);
@@ -25,14 +25,14 @@ afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));
 
 const { signal } = new AbortController();
 
-function groundOf(makeCluster: MakeCluster): Ground {
+function executorOf(makeCluster: MakeCluster): Executor {
   const directory = mkdtempSync(join(SCRATCH, 'run-'));
   const store = { live: undefined, hasOwnKeys: false, fixedFlags: [], isKubernetes: false };
-  return new Ground({ ...store, makeCluster, directory, signal });
+  return new Executor({ ...store, makeCluster, directory, signal });
 }
 
 function run(plan: Plan, makeCluster: MakeCluster, patienceMs = 20_000) {
-  return groundOf(makeCluster).run(plan, { isKnown: () => false, patienceMs });
+  return executorOf(makeCluster).run(plan, { isKnown: () => false, patienceMs });
 }
 
 const plantedWith =
@@ -121,7 +121,10 @@ withProgram(describe, 'etcd', ['--version'])('etcd', () => {
     const cluster = { members: 3, flags: ['--corrupt-check-time=1s'] };
     const isKnown = (failure: Failure) => failure.kind.category === 'api';
     const plan = { cluster, steps: [{ f: 'tamper', member: 1 }] } as const;
-    const { failure, doubt } = await groundOf(withFlags).run(plan, { isKnown, lastPhase: 'steps' });
+    const { failure, doubt } = await executorOf(withFlags).run(plan, {
+      isKnown,
+      lastPhase: 'steps',
+    });
     expect([failure?.symptom, doubt]).toEqual([symptom, undefined]);
   });
 });
@@ -380,10 +383,10 @@ it('a case that outlasts a lease does not fail for its expiry', async () => {
 
 it('a loss is reported as one, even if the wrong response that shows it is known', async () => {
   const forgetful = "if (given[0].key === 'a') given[0] = { ...given[0], key: 'z' };";
-  const ground = groundOf(plantedWith({ ...applying(forgetful), method: 'startRange' }));
+  const executor = executorOf(plantedWith({ ...applying(forgetful), method: 'startRange' }));
   const plan: Plan = { cluster: { members: 1 }, steps: [put, op.range('a')] };
   for (const isKnown of [false, true]) {
-    const { failure } = await ground.run(plan, { isKnown: () => isKnown, lastPhase: 'checks' });
+    const { failure } = await executor.run(plan, { isKnown: () => isKnown, lastPhase: 'checks' });
     expect(failure?.kind.category).toBe('data');
   }
 });
@@ -406,17 +409,20 @@ it.each([
 });
 
 it('a wrong health report must recur, even if its case goes on after it', async () => {
-  const ground = groundOf(plantedWith(ofHealth("return { health: 'false' };")));
+  const executor = executorOf(plantedWith(ofHealth("return { health: 'false' };")));
   const known: Failure[] = [];
   const isKnown = (failure: Failure) => known.push(failure) > 0;
-  await ground.run({ cluster: { members: 1 }, steps: [inspect] }, { isKnown, lastPhase: 'steps' });
+  await executor.run(
+    { cluster: { members: 1 }, steps: [inspect] },
+    { isKnown, lastPhase: 'steps' },
+  );
   expect(known[0]).toMatchObject({ symptom: 'safeguard:noisy /health', needsRepeat: true });
 });
 
 it('control runs show what a crash does to three members, and who can cause it', async () => {
   const crashing =
     "if (given[0].key === 'fatal') { console.error('panic: fatal key'); process.exit(2); }";
-  const ground = groundOf(plantedWith({ ...applying(crashing), method: 'startRange' }));
+  const executor = executorOf(plantedWith({ ...applying(crashing), method: 'startRange' }));
   const scope = {
     features: new Map([1, 3].map((size) => [size, featureNames])),
     flags: offeredFlags({ helpTexts: [], listed: [], fixed: [] }),
@@ -426,7 +432,7 @@ it('control runs show what a crash does to three members, and who can cause it',
   const plan = { cluster: { members: 1 }, steps: [op.range('fatal')] };
   const crash = { reason: 'panic: fatal key' };
   const shows = { signature: '', title: '', runs: 3, failures: 3, isMinimal: true, crash };
-  expect(await runControls({ plan, shows }, { ground, scope, signal })).toEqual({
+  expect(await runControls({ plan, shows }, { executor, scope, signal })).toEqual({
     onThreeMembers: true,
     outage: { members: 3, crashed: 1, othersServe: true, afterRestart: 'serves' },
     crashRequest: 'get "fatal"',

@@ -35,9 +35,9 @@ import { drawing, Search, type SearchOptions } from '../../../plans/search/searc
 import {
   earlierOn,
   otherBuildOf,
-  openGround,
-  type OpenedGround,
-} from '../../../plans/search/openGround';
+  openExecutor,
+  type OpenedExecutor,
+} from '../../../plans/search/openExecutor';
 import { finishSecondsOf, startClock } from '../../../time/budget';
 import type { ExploreWork } from '../../../stage/test';
 import { planWithoutFlaws } from '../../../plans/search/avoidance';
@@ -57,9 +57,9 @@ export const exploreTest: LongTest = {
   seconds: 15,
   tags: ['timed', 'kubernetes', 'anySize', 'search'],
   run: async (stage, context) => {
-    const opened = await openGround(stage, context, EXPLORE);
-    await using ground = opened.ground;
-    const otherBuild = otherBuildOf(ground, stage, context.earlier);
+    const opened = await openExecutor(stage, context, EXPLORE);
+    await using executor = opened.executor;
+    const otherBuild = otherBuildOf(executor, stage, context.earlier);
     const cases = { drawn: plans(opened.scope), hasRoom: roomFor(context) };
     return await explore({ ...opened, ...cases, otherBuild }, stage, context);
   },
@@ -68,19 +68,19 @@ export const exploreTest: LongTest = {
 /** It gets more of a run's time than all other timed scenarios together. */
 export const exploreScenario: Scenario = { ...scenarioOf(exploreTest), weight: 12 };
 
-interface Cases extends OpenedGround, Pick<SearchOptions, 'otherBuild'> {
+interface Cases extends OpenedExecutor, Pick<SearchOptions, 'otherBuild'> {
   readonly drawn: fc.Arbitrary<Plan>;
   readonly hasRoom: (runningCount: number) => boolean;
 }
 
-/** Runs the search on any ground: real clusters, or a simulated store. */
+/** Runs the search on any executor: real clusters, or a simulated store. */
 export async function explore(
   opened: Cases,
   stage: Stage,
   context: Partial<SearchSettings>,
 ): Promise<readonly CheckResult[]> {
   const { cases, hasTime, flaws } = { ...usualWorkOf(context), ...context.work };
-  const { scope, ground, directory, signal } = opened;
+  const { scope, executor, directory, signal } = opened;
   const { planFile, choice } = context;
   const { accepted, isBlind, onReplays } = context.earlier ?? {};
   const earlier = earlierOn(stage, context.earlier);
@@ -89,7 +89,7 @@ export async function explore(
   await using workers = choice && isLong && !scope.isLive ? new Workers(choice) : undefined;
   const sizes = [...scope.features.keys()];
   const search: Search = new Search({
-    ground,
+    executor,
     earlier,
     fit: (plan) => fittedOrReason(plan, withRejectedFeatures(scope)),
     replaysStored: true,
@@ -97,7 +97,7 @@ export async function explore(
     choose: (number, known) => choose(number, known),
     turn: context.turn,
     otherBuild: opened.otherBuild,
-    runCase: workers?.caseRunnerOf(ground),
+    runCase: workers?.caseRunnerOf(executor),
     sizes,
     keepsRequests: scope.isKubernetes,
     cases,
@@ -109,7 +109,7 @@ export async function explore(
     measure: (defect, onOther) => {
       const finding = withPlan(findingOfDefect(defect), defect);
       if (isAccepted(finding, casesCheck.id, accepted)) return Promise.resolve({});
-      return controlsOf(defect, finding, { ground, scope, signal, onOther });
+      return controlsOf(defect, finding, { executor, scope, signal, onOther });
     },
     onDefect: (defect) => {
       const size = counted(defect.plan.steps.length, 'step');
@@ -162,7 +162,7 @@ function usualWorkOf({
 async function replay(
   search: Search,
   file: string,
-  scope: OpenedGround['scope'],
+  scope: OpenedExecutor['scope'],
   { options }: Stage,
 ): Promise<void> {
   const plan = readPlan(file);

@@ -16,8 +16,8 @@ import { checkOf, type Situation } from '../../harness/situation';
 import { hasFault, type Plan } from '../../../plans/format/plan';
 import type { CaseResult } from '../../../plans/execute/caseResult';
 import { isAboutPermissions } from '../../../plans/execute/failure';
-import { Ground } from '../../../plans/execute/ground';
-import { earlierOn, otherBuildOf } from '../../../plans/search/openGround';
+import { Executor } from '../../../plans/execute/executor';
+import { earlierOn, otherBuildOf } from '../../../plans/search/openExecutor';
 import {
   detailsOf,
   findingOfDefect,
@@ -70,7 +70,7 @@ async function searchOn(
   // A store without users is skipped here.
   await stage.done(stage.client.call(AuthService.userList, {}));
   await stage.close();
-  const ground = new Ground({
+  const executor = new Executor({
     makeCluster: (place, options) =>
       context.makeCluster(place, { ...options, ...situation.clusterOptions }),
     hasOwnKeys: true,
@@ -87,9 +87,9 @@ async function searchOn(
     lacksSnapshot &&= !used.has('snapshot');
   };
   const search = new Search({
-    ground,
+    executor,
     ...(hasPlans && { earlier: earlierOn(stage, context.earlier) }),
-    otherBuild: otherBuildOf(ground, stage, context.earlier, { ...situation.clusterOptions }),
+    otherBuild: otherBuildOf(executor, stage, context.earlier, { ...situation.clusterOptions }),
     fit: (plan) =>
       plan.cluster.members === 1 && !plan.cluster.flags && !plan.steps.some(hasFault)
         ? plan

@@ -7,7 +7,7 @@ import { describeSearch } from '../../../../properties/setup/describeSearch';
 import type { PropertyResult } from '../../../../reports';
 import { RangeRequest_SortTarget, type TxnRequest } from '../../../../src/api';
 import { op } from '../../../../src/history';
-import { Ground } from '../../../plans/execute/ground';
+import { Executor } from '../../../plans/execute/executor';
 import {
   FaultyStore,
   type ResponseWithHeader,
@@ -284,7 +284,7 @@ it("the random request test shows each member's data if the members diverge", as
   try {
     const makeCluster = () => Promise.resolve(stubCluster('', { members }));
     const place = { directory: mkdtempSync(join(SCRATCH, 'run-')), signal };
-    const ground = new Ground({
+    const executor = new Executor({
       ...place,
       makeCluster,
       live: undefined,
@@ -292,7 +292,7 @@ it("the random request test shows each member's data if the members diverge", as
       fixedFlags: [],
       isKubernetes: false,
     });
-    const { failure } = await ground.run(planOf([op.put('a', '1')], 2), { isKnown: () => false });
+    const { failure } = await executor.run(planOf([op.put('a', '1')], 2), { isKnown: () => false });
     expect(failure!.actual).toMatch(/^m1 has "a" = "1".*; m2 has no keys$/);
   } finally {
     await store.close();

@@ -12,9 +12,9 @@ import { sum } from '../../../../src/base/helpers/lists';
 import type { Scope } from '../../../plans/draw/drawPlan';
 import { fittedOrReason, withRejectedFeatures } from '../../../plans/format/fit';
 import { kinds } from '../../../plans/format/kinds';
-import type { Ground } from '../../../plans/execute/ground';
+import type { Executor } from '../../../plans/execute/executor';
 import { withoutFlaws } from '../../../plans/search/avoidance';
-import { earlierOn, otherBuildOf, openGround } from '../../../plans/search/openGround';
+import { earlierOn, otherBuildOf, openExecutor } from '../../../plans/search/openExecutor';
 import { controlsOf } from '../../../plans/search/results';
 import { Search } from '../../../plans/search/search';
 import type { EarlierDefects, SearchContext } from '../../../plans/triage/earlier';
@@ -167,13 +167,13 @@ function agreementSkipReason(members: number, isLive: boolean): string | undefin
 
 /** Other tests apply the probes and the history rules, and a live cluster may be slow by chance. */
 function runnerOf(
-  ground: Ground,
+  executor: Executor,
   isLive: boolean,
   patienceMs = isLive ? LIVE_PATIENCE_MS : undefined,
-): Pick<Ground, 'run'> {
+): Pick<Executor, 'run'> {
   return {
     run: async (plan, options) => {
-      const { failure, ...result } = await ground.run(plan, {
+      const { failure, ...result } = await executor.run(plan, {
         lastPhase: 'checks',
         ...options,
         isKnown: (one, used) => one.symptom.startsWith('rule:') || options.isKnown(one, used),
@@ -192,9 +192,9 @@ async function searchRequests(
   options: RequestsOptions,
 ): Promise<readonly CheckResult[]> {
   const { progress, onResults, leads, turn, findingsMax = FINDINGS_MAX } = options;
-  const opened = await openGround(stage, context, 'requests');
+  const opened = await openExecutor(stage, context, 'requests');
   const { scope, directory, signal } = opened;
-  await using ground = opened.ground;
+  await using executor = opened.executor;
   const all = partsOf(options, scope);
   const found: Found = { parts: all, partOfCase: new Map(), isLive: scope.isLive };
   const describe = (): string => {
@@ -210,9 +210,9 @@ async function searchRequests(
   const doneShare = (): number =>
     sum(all.map(({ size, doneShare: share }) => size * share)) / sum(all.map(({ size }) => size));
   const search: Search = new Search({
-    ground: runnerOf(ground, scope.isLive, options.patienceMs),
+    executor: runnerOf(executor, scope.isLive, options.patienceMs),
     earlier: earlierOn(stage, options.earlier),
-    otherBuild: otherBuildOf(ground, stage, options.earlier),
+    otherBuild: otherBuildOf(executor, stage, options.earlier),
     fit: (plan) =>
       plan.cluster.ledger ? 'it needs a ledger' : fittedOrReason(plan, withRejectedFeatures(scope)),
     findingOf: requestsFinding,
@@ -241,7 +241,7 @@ async function searchRequests(
       const accepted = isAccepted(finding, check.id, options.earlier?.accepted);
       return accepted
         ? Promise.resolve({})
-        : controlsOf(defect, finding, { ground, scope, signal, onOther });
+        : controlsOf(defect, finding, { executor, scope, signal, onOther });
     },
   });
   await search.run();

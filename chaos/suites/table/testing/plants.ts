@@ -7,7 +7,7 @@ import {
 } from '../../../../src/api';
 import type { Alteration } from '../../../testing/alteredStores/front';
 import { generatedStores, visiting } from '../../../testing/alteredStores/generatedStores';
-import type { Row } from '../rows';
+import type { Row } from '../profiles';
 
 /** Changes one field in one call. */
 function changing<Value>(place: string, change: (value: Value) => unknown): Alteration {

@@ -10,7 +10,7 @@ import { isTxnOperation } from '../../../../chaos/plans/format/requestShapes';
 import { featuresOfCluster, featuresOfStep } from '../../../../chaos/plans/format/traits';
 import type { CaseResult } from '../../../../chaos/plans/execute/caseResult';
 import { failureOfCrash, type Failure } from '../../../../chaos/plans/execute/failure';
-import type { RunOptions } from '../../../../chaos/plans/execute/ground';
+import type { RunOptions } from '../../../../chaos/plans/execute/executor';
 import type { Random } from '../../../../chaos/time/random';
 import { findingKinds } from '../../../../models';
 import { leavesOf } from '../../../history';

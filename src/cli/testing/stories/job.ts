@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { plans } from '../../../../chaos/plans/draw/drawPlan';
 import { featureNames } from '../../../../chaos/plans/draw/features';
 import { offeredFlags } from '../../../../chaos/plans/format/flags';
-import type { Ground } from '../../../../chaos/plans/execute/ground';
+import type { Executor } from '../../../../chaos/plans/execute/executor';
 import { Random } from '../../../../chaos/time/random';
 import { emptyReport } from '../../../../chaos/run/report';
 import { explore } from '../../../../chaos/suites/searches/explore/explore';
@@ -119,7 +119,7 @@ async function searchOn(
   const stopReason = (): string | undefined => (signal.reason as Error | undefined)?.message;
   // With the usual admission of cases, a story would depend on the load of this machine.
   const hasRoom = (count: number): boolean => count < 3;
-  const opened = { scope, ground: store as unknown as Ground, directory, signal, stopReason };
+  const opened = { scope, executor: store as unknown as Executor, directory, signal, stopReason };
   const { endOfShrinking } = store.weather;
   const turn = endOfShrinking && {
     mayShrink: (hasDoneSlice: boolean) => hasDoneSlice,

@@ -7,7 +7,7 @@ import { featureNames } from '../../../../../chaos/plans/draw/features';
 import { kinds } from '../../../../../chaos/plans/format/kinds';
 import type { Plan } from '../../../../../chaos/plans/format/plan';
 import { planText } from '../../../../../chaos/plans/format/planFile';
-import type { Ground } from '../../../../../chaos/plans/execute/ground';
+import type { Executor } from '../../../../../chaos/plans/execute/executor';
 import type { Random } from '../../../../../chaos/time/random';
 import type { Build } from '../../../../../chaos/run/build';
 import type { ScenarioOptions } from '../../../../../chaos/suites/harness/runScenario';
@@ -15,7 +15,7 @@ import { explore, EXPLORE, roomFor } from '../../../../../chaos/suites/searches/
 import { hasTag, notRunResult, noVerdict, pass } from '../../../../../chaos/stage';
 import type { Cluster } from '../../../../../chaos/cluster/targets/target';
 import type { TargetChoice } from '../../../../../chaos/cluster/targets/makeTarget';
-import { rowsOf, type Row } from '../../../../../chaos/suites/table/rows';
+import { rowsOf, type Row } from '../../../../../chaos/suites/table/profiles';
 import type { Outcome } from '../../../../../chaos/suites/table/validation';
 import { pause } from '../../../../../chaos/time/wait';
 import { findingKinds, findingOf, type Finding } from '../../../../../models';
@@ -100,7 +100,7 @@ export class FakeBuild implements Build {
     Promise.resolve({
       report,
       scope: { ...scope, features: new Map([1, 3].map((size) => [size, this.features])) },
-      groundUntil: (signal) => this.groundUntil(signal),
+      executorUntil: (signal) => this.executorUntil(signal),
     });
 
   readonly table: Build['table'] = async ({ profile, only, signal, onTarget }) => {
@@ -236,14 +236,14 @@ export class FakeBuild implements Build {
     return resultOf(name, [...checks, ...effects]);
   }
 
-  private groundUntil(signal: AbortSignal): Ground {
-    const run: Ground['run'] = async (plan, options) => {
+  private executorUntil(signal: AbortSignal): Executor {
+    const run: Executor['run'] = async (plan, options) => {
       const stepSeconds = usualSeconds.step * plan.steps.length;
       await this.wait(usualSeconds.member * plan.cluster.members + stepSeconds, signal);
       signal.throwIfAborted();
       return this.store.run(plan, options);
     };
-    return { run } as Ground;
+    return { run } as Executor;
   }
 
   private explore(options: Omit<ScenarioOptions, 'makeCluster'>): Promise<readonly CheckResult[]> {
@@ -253,13 +253,15 @@ export class FakeBuild implements Build {
       scope,
       drawn,
       signal,
-      ground: this.groundUntil(signal),
+      executor: this.executorUntil(signal),
       directory: join(options.directory, EXPLORE),
       stopReason: () => (signal.reason as Error | undefined)?.message,
       hasRoom: roomFor(options, machine),
       otherBuild:
         compared &&
-        Object.assign(this.other!.groundUntil(signal), compared, { onDifference: () => undefined }),
+        Object.assign(this.other!.executorUntil(signal), compared, {
+          onDifference: () => undefined,
+        }),
     };
     // Deriving cases from the saved plans would take longer than the rest of a story.
     const earlier = { plans: [], ...options.earlier, isBlind: true };
