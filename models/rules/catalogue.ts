@@ -162,9 +162,9 @@ export const catalogue = {
     ],
   },
   'watch-live': { check: (subject) => [liveResult(subject)] },
-  // Past and serializable reads exist only in histories with etcd's `range` operation.
+  // Past and serializable reads exist only in histories with etcd's own operations.
   serializable: {
-    applies: (subject) => hasOperation(subject, /^range$/) && subject.replay !== undefined,
+    applies: (subject) => hasOperation(subject, /^(?:range|txn)$/) && subject.replay !== undefined,
     isQuiet: true,
     check: ({ operations, replay }) => [checkSerializable(operations, replay)],
   },

@@ -20,6 +20,7 @@ import {
   type RangeOutput,
   type TxnInput,
 } from '../../src/history';
+import { completeUpTo } from './rangeOptions';
 import { blame, defineRule, precedes, ruleResult, type RuleResult, type Violation } from './rule';
 import { findingKinds } from '../findingKinds';
 
@@ -37,6 +38,7 @@ export interface FinalState {
   readonly rev: number;
   /** Mod revision of the key; 0 if the key is missing or the response has none. */
   readonly mod: number;
+  /** Null if the key is missing; undefined if the read returned only keys. */
   readonly value: unknown;
 }
 
@@ -121,15 +123,19 @@ export function finalStates(
   for (const operation of reads) {
     const { f, key, output, rev = 0, mod = 0, outcome } = operation;
     if (outcome !== 'ok') continue;
-    if (f !== 'range') {
+    if (f !== 'range' && f !== 'rangeStream') {
       if (key !== undefined) add(key, { operation, rev, mod, value: output ?? null });
       continue;
     }
     const { kvs } = output as RangeOutput;
-    const { end } = (operation.input ?? {}) as RangeInput;
-    for (const item of keysIn(key!, end, keys)) {
+    const input = (operation.input ?? {}) as RangeInput;
+    if ((input.revision ?? 0) > 0) continue;
+    const last = completeUpTo(input, output as RangeOutput);
+    for (const item of keysIn(key!, input.end || undefined, keys)) {
       const kv = kvs.find((candidate) => candidate.key === item);
-      add(item, { operation, rev, mod: kv?.mod ?? 0, value: kv?.value ?? null });
+      if (kv === undefined && last !== null && item > last) continue;
+      const value = kv && input.keysOnly ? undefined : (kv?.value ?? null);
+      add(item, { operation, rev, mod: kv?.mod ?? 0, value });
     }
   }
   return states;
@@ -191,7 +197,8 @@ function lossReason(
   if (state.rev !== 0 && state.rev < rev) return `${read} is at revision ${state.rev}`;
   if (state.mod > rev) return undefined;
   if (state.mod === rev) {
-    const isSame = value === undefined || sameValue(value, state.value);
+    const isSame =
+      value === undefined || state.value === undefined || sameValue(value, state.value);
     return isSame ? undefined : `${read} shows a different value`;
   }
   if (state.mod > 0) return `${read} shows it as it was at revision ${state.mod}`;

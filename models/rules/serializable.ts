@@ -2,19 +2,21 @@
  * Checks each read against the store's state at the requested revision, or else at its header's.
  *
  * That state comes from the full watch history. A read beyond its end is only checked not to be
- * from a future revision.
+ * from a future revision. In transactions, only sorted or filtered reads are checked, because the
+ * model `etcd` checks the others.
  */
 
 import { counted } from '../../src/base/helpers/words';
 import {
   covers,
-  requestedRevisionOf,
+  executedBy,
   type EtcdKeyValue,
   type Operation,
   type RangeInput,
   type RangeOutput,
 } from '../../src/history';
 import { writerOf } from './durability';
+import { isFiltered, isSorted, selectedKeys } from './rangeOptions';
 import type { Replay, ReplayedValue } from './replay';
 import { blame, defineRule, opName, ruleResult, type RuleResult, type Violation } from './rule';
 import { describeHistory } from './watchLines';
@@ -26,6 +28,15 @@ const rule = defineRule({
   ...findingKinds.snapshots,
 });
 
+/** A range of an operation, and the revision that its response must reflect. */
+interface Read {
+  readonly operation: Operation;
+  readonly key: string;
+  readonly input: RangeInput;
+  readonly output: Partial<RangeOutput>;
+  readonly revision: number;
+}
+
 export function checkSerializable(
   operations: readonly Operation[],
   replay: Replay | undefined,
@@ -33,31 +44,27 @@ export function checkSerializable(
   if (replay === undefined) return ruleResult(rule, 0, undefined, 'no watch saw the full history');
   if (replay.problem !== undefined)
     return { ...ruleResult(rule, 0, undefined, replay.problem), follows: 'full-history' };
-  const reads = operations
-    .map((operation) => ({ operation, revision: revisionRead(operation) }))
-    .filter(({ revision }) => revision !== 0);
+  const reads = operations.flatMap(readsOf);
   // The replay is fastest when it is queried in revision order.
   reads.sort((a, b) => a.revision - b.revision);
-  let first: { readonly operation: Operation; readonly message: string } | undefined;
-  for (const { operation, revision } of reads) {
-    const message = mismatchOf(operation, revision, replay);
-    if (message && operation.call < (first?.operation.call ?? Infinity))
-      first = { operation, message };
+  let first: { readonly read: Read; readonly message: string } | undefined;
+  for (const read of reads) {
+    const message = mismatchOf(read, replay);
+    if (message && read.operation.call < (first?.read.operation.call ?? Infinity))
+      first = { read, message };
   }
-  const violation = first && violationOf(first.operation, first.message, operations, replay);
+  const violation = first && violationOf(first.read, first.message, operations, replay);
   return ruleResult(rule, reads.length, violation, 'no read carries a revision');
 }
 
 /** Builds the violation for a wrong read, with the preceding changes to its keys as evidence. */
 function violationOf(
-  read: Operation,
+  { operation: read, key, input: { end }, revision }: Read,
   why: string,
   operations: readonly Operation[],
   replay: Replay,
 ): Violation {
-  const { key = '', input } = read;
-  const { end } = (input ?? {}) as RangeInput;
-  const earlier = replay.events.slice(0, replay.firstFrom(revisionRead(read) + 1));
+  const earlier = replay.events.slice(0, replay.firstFrom(revision + 1));
   const relevant = earlier.filter((event) => covers({ key, ...(end && { end }) }, event.key));
   const last = relevant.at(-1);
   const writer = last && writerOf(last, operations);
@@ -65,28 +72,52 @@ function violationOf(
   return { ...violation, lines: [describeHistory(relevant)] };
 }
 
-/** Returns the revision that a successful range must reflect; 0 if there is none. */
-function revisionRead(read: Operation): number {
-  if (read.f !== 'range' || read.outcome !== 'ok') return 0;
-  return requestedRevisionOf(read) > 0 ? requestedRevisionOf(read) : (read.rev ?? 0);
+/** Returns the ranges of a successful operation whose revision is known. */
+function readsOf(operation: Operation): readonly Read[] {
+  const { f, outcome, rev = 0 } = operation;
+  if (outcome !== 'ok' || (f !== 'range' && f !== 'txn')) return [];
+  const executed = executedBy(operation);
+  const mayWrite = executed.map(
+    (one) => one.f === 'put' || (one.f === 'delete' && one.result.deleted !== 0),
+  );
+  return executed.flatMap((one, i) => {
+    if (one.f !== 'range') return [];
+    const { key, value: input, result: output } = one;
+    if (f === 'txn' && !(output.kvs && isSortedOrFiltered(input))) return [];
+    // The header has the revision of a transaction's writes. No revision has only some of them.
+    const isBeforeWrites = !mayWrite.slice(0, i).includes(true) && executed.some(hasWritten);
+    const current = !mayWrite.includes(true, i) ? rev : isBeforeWrites ? rev - 1 : 0;
+    const revision = (input.revision ?? 0) > 0 ? input.revision! : current;
+    return revision > 0 ? { operation, key, input, output, revision } : [];
+  });
 }
 
-function mismatchOf(operation: Operation, revision: number, replay: Replay): string | undefined {
-  const { input, output, key = '', rev } = operation;
+function hasWritten(one: ReturnType<typeof executedBy>[number]): boolean {
+  return one.f === 'put' || (one.f === 'delete' && one.result.deleted! > 0);
+}
+
+function isSortedOrFiltered(input: RangeInput): boolean {
+  return isSorted(input) || isFiltered(input);
+}
+
+function mismatchOf(read: Read, replay: Replay): string | undefined {
+  const { operation, key, input, output, revision } = read;
+  const { rev } = operation;
   if (rev !== undefined && rev !== 0 && revision > rev) {
     return `read the future revision ${revision}, although the store was at ${rev}`;
   }
   // The watch history may end before the run does; later reads cannot be checked.
   if (revision > replay.revision) return undefined;
-  const { end, limit = 0, keysOnly = false, countOnly = false } = (input ?? {}) as RangeInput;
+  const { end, limit = 0, keysOnly = false, countOnly = false } = input;
   const stored = replay.range(key, end, revision);
-  const { kvs, count } = output as RangeOutput;
+  const { kvs = [], count, more } = output;
   const at = `revision ${revision}`;
   if (count !== undefined && count !== stored.length) {
     return `counted ${counted(count, 'key')} at ${at}, but the store had ${stored.length}`;
   }
   if (countOnly) return undefined;
-  const expected = limit > 0 ? stored.slice(0, limit) : stored;
+  const selected = selectedKeys(stored, input, kvs);
+  const expected = limit > 0 ? selected.slice(0, limit) : selected;
   for (let i = 0; i < Math.max(kvs.length, expected.length); i++) {
     const [want, got] = [expected[i], kvs[i]];
     if (got === undefined) return `omitted the key ${want!.key}, which existed at ${at}`;
@@ -98,7 +129,9 @@ function mismatchOf(operation: Operation, revision: number, replay: Replay): str
     const shown = `${JSON.stringify(got[field])}, not ${JSON.stringify(want[field])}`;
     return `returned the wrong ${field} for ${got.key} at ${at}: ${shown}`;
   }
-  return undefined;
+  const hasMore = selected.length > expected.length;
+  const isWrong = isSortedOrFiltered(input) && more !== undefined && more !== hasMore;
+  return isWrong ? `set "more" to ${more} at ${at}; expected ${hasMore}` : undefined;
 }
 
 function differentField(

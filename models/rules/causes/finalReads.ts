@@ -62,7 +62,12 @@ export function findDivergence(subject: RuleInput): SegmentDefect | undefined {
   const views = finalViewsOf(subject).filter(({ operation }) => (operation.rev ?? 0) > 0);
   for (const key of new Set(views.flatMap(({ kvs }) => kvs.map((kv) => kv.key)))) {
     const lastViews = lastAtEachMember(views, key);
-    const shownBy = ({ kvs }: ReadView) => kvs.find((kv) => kv.key === key);
+    // A keys-only read can be compared with the others only by its revision.
+    const lacksValue = lastViews.some(({ kvs }) => kvs.length > 0 && kvs[0]!.value === undefined);
+    const shownBy = ({ kvs }: ReadView) => {
+      const shown = kvs.find((kv) => kv.key === key);
+      return shown && lacksValue ? { ...shown, value: undefined } : shown;
+    };
     const isAtOneRevision = new Set(lastViews.map(({ operation }) => operation.rev)).size === 1;
     const sides = [...groupBy(lastViews, (view) => JSON.stringify(shownBy(view))).values()];
     if (!isAtOneRevision || sides.length < 2) continue;

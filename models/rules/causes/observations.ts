@@ -6,7 +6,6 @@ import {
   type DeleteOutput,
   type EtcdOutput,
   type Operation,
-  type RangeInput,
   type RangeOutput,
   type RequestOf,
   type TxnInput,
@@ -14,6 +13,7 @@ import {
   type TxnOutput,
 } from '../../../src/history';
 import { writeOf } from '../kubernetes/requests';
+import { completeUpTo } from '../rangeOptions';
 import { storedValueOf } from '../replay';
 import { isDeclinedCompaction } from '../responseShape';
 import { isLinearizable } from '../revisions';
@@ -132,23 +132,22 @@ export function viewsOf(operation: Operation): readonly ReadView[] {
   );
 }
 
-const filters = ['minModRevision', 'maxModRevision', 'minCreateRevision', 'maxCreateRevision'];
-
 function rangeView(
   { operation, state }: Pick<ReadView, 'operation' | 'state'>,
   { key, value: input }: RequestOf<'range'>,
-  { kvs = [], more }: Partial<RangeOutput>,
+  output: Partial<RangeOutput>,
 ): ReadView {
-  const { end, limit = 0, revision = 0, keysOnly, countOnly, sortOrder = 'none' } = input;
-  const isTruncated = more === true || (limit > 0 && kvs.length >= limit);
-  const isFiltered = countOnly || filters.some((name) => input[name as keyof RangeInput]);
-  const isSorted = sortOrder !== 'none' || (input.sortTarget ?? 'key') !== 'key';
-  const returned = kvs.map((kv) => {
+  const { end, revision = 0, keysOnly } = input;
+  const kvs = (output.kvs ?? []).map((kv) => {
     return { key: kv.key, value: keysOnly ? undefined : kv.value, mod: kv.mod };
   });
-  const last = isTruncated ? (returned.at(-1)?.key ?? '') : null;
-  const completeUpTo = isFiltered || (isTruncated && isSorted) ? '' : last;
-  const view = { operation, key, end: end || undefined, kvs: returned, completeUpTo };
+  const view = {
+    operation,
+    key,
+    end: end || undefined,
+    kvs,
+    completeUpTo: completeUpTo(input, output),
+  };
   return { ...view, state: revision > 0 ? 'past' : state };
 }
 

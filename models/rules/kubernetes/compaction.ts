@@ -13,6 +13,7 @@ import type {
 } from '../../../src/history';
 import type { FindingKind } from '../../check';
 import { findingKinds } from '../../findingKinds';
+import { isCurrentGet } from '../rangeOptions';
 import { isDeclinedCompaction } from '../responseShape';
 import {
   blame,
@@ -66,21 +67,26 @@ interface VersionRead {
 function compactAttemptOf(operation: Operation): CompactAttempt | undefined {
   const { f, outcome, input, output } = operation;
   if (f !== 'txn' || outcome !== 'ok' || isDeclinedCompaction(input, output)) return undefined;
-  const { compare } = input as TxnInput;
+  const {
+    compare,
+    failure: [read],
+  } = input as TxnInput;
   const [comparison, ...others] = compare;
   if (comparison?.target !== 'version' || others.length > 0) return undefined;
   if (comparison.result !== 'equal') return undefined;
   const { succeeded, results } = output as TxnOutput;
   const [result] = results;
   const kv = result !== undefined && 'kvs' in result ? result.kvs[0] : undefined;
-  const shown = succeeded || result === undefined ? undefined : (kv?.version ?? 0);
+  const isRead = read?.f === 'range' && isCurrentGet(read.value);
+  const shown = succeeded || result === undefined || !isRead ? undefined : (kv?.version ?? 0);
   return { operation, version: Number(comparison.value), succeeded, shown };
 }
 
 /** Returns the version of the compaction key that a plain read observed. */
 function versionReadOf(operation: Operation): VersionRead | undefined {
-  const { f, key, outcome, output } = operation;
+  const { f, key, outcome, input, output } = operation;
   if (f !== 'range' || key !== COMPACTION_KEY || outcome !== 'ok') return undefined;
+  if (!isCurrentGet(input ?? {})) return undefined;
   return { operation, shown: (output as RangeOutput).kvs[0]?.version ?? 0 };
 }
 

@@ -5,7 +5,8 @@
  * or it never had that revision. A failure is wrong if it returns the expected revision.
  */
 
-import type { TxnOutput } from '../../../src/history';
+import type { TxnInput, TxnOutput } from '../../../src/history';
+import { isCurrentGet } from '../rangeOptions';
 import { blame, checkEach, defineRule, opName, type RuleResult, type Violation } from '../rule';
 import { checkSingleKeys, wrongGuard } from '../singleKeys';
 import { contradicts, describeLedgerChange, type ObjectLedger } from './ledger';
@@ -39,7 +40,9 @@ function describe({ operation, key, guard, value }: ObjectWrite): string {
 }
 
 function checkFailure(write: ObjectWrite): Violation | undefined {
-  const { operation, guard } = write;
+  const { operation, key, guard } = write;
+  const [read] = (operation.input as TxnInput).failure;
+  if (read?.f !== 'range' || read.key !== key || !isCurrentGet(read.value)) return undefined;
   const [shown] = (operation.output as TxnOutput).results;
   if (shown === undefined || !('kvs' in shown)) return undefined;
   const mod = shown.kvs[0]?.mod ?? 0;

@@ -80,7 +80,7 @@ export function findMalformedList(view: ObjectView): Violation | undefined {
     const isInRange = end === undefined ? kv.key === key : kv.key >= key && kv.key < end;
     if (!isInRange && end !== '\0')
       return violationOf(view, `has ${kv.key}, which is out of range`);
-    if (before !== undefined && kv.key <= before) {
+    if (before !== undefined && (view.isSorted ? kv.key === before : kv.key <= before)) {
       const position = kv.key === before ? 'twice' : `after ${before}`;
       return violationOf(view, `has ${kv.key} ${position}`);
     }
@@ -88,6 +88,8 @@ export function findMalformedList(view: ObjectView): Violation | undefined {
   }
   if (count === undefined) return undefined;
   if (count < kvs.length) return violationOf(view, `counts ${count} objects but has ${kvs.length}`);
+  // The count includes the keys that a filter omits.
+  if (view.isFiltered) return undefined;
   const isTruncated = limit > 0 && kvs.length === limit;
   // Kubernetes continues a streamed list by this field, and any other by its count.
   if (isTruncated && view.operation.f === 'rangeStream' && Boolean(more) !== count > limit)
@@ -114,6 +116,7 @@ function wrongCount(
   const { end, revision, output } = view;
   const last = output.kvs.at(-1);
   if (last === undefined || end === undefined || output.count === undefined) return undefined;
+  if (view.isSorted || view.isFiltered) return undefined;
   const next = nextPages.get(pageKeyOf(`${last.key}\0`, end, revision));
   if (next === undefined) return undefined;
   const expected = output.kvs.length + next.output.count;

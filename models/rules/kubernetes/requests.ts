@@ -9,6 +9,7 @@ import type {
   TxnInput,
   TxnOutput,
 } from '../../../src/history';
+import { isFiltered, isSorted } from '../rangeOptions';
 
 /** A transaction that changes one object, or a plain put or delete of one. */
 export interface ObjectWrite {
@@ -33,6 +34,8 @@ export interface ObjectView {
   readonly key: string;
   readonly end: string | undefined;
   readonly limit: number;
+  readonly isSorted: boolean;
+  readonly isFiltered: boolean;
   /** The revision of the snapshot. */
   readonly revision: number;
   /** Whether the request read the latest state rather than an explicit revision. */
@@ -82,13 +85,13 @@ export function objectViewOf(operation: Operation): ObjectView | undefined {
   if (!(isTxn || isList(operation)) || key === undefined || key === COMPACTION_KEY)
     return undefined;
   const { end, limit = 0, revision: requested = 0, ...flags } = (input ?? {}) as RangeInput;
-  const isUnusable = isTxn
-    ? requested > 0
-    : flags.serializable || flags.keysOnly || flags.countOnly;
+  const isUnusable =
+    flags.keysOnly || flags.countOnly || (isTxn ? requested > 0 : flags.serializable);
   const revision = requested > 0 ? requested : (operation.rev ?? 0);
   if (isUnusable || revision === 0) return undefined;
   const isNewest = isTxn || requested === 0;
-  return { operation, key, end, limit, revision, isNewest, output: output as RangeOutput };
+  const selection = { limit, isSorted: isSorted(flags), isFiltered: isFiltered(flags) };
+  return { operation, key, end, ...selection, revision, isNewest, output: output as RangeOutput };
 }
 
 /** Returns the read of the current object in a transaction whose comparison failed. */
@@ -100,11 +103,14 @@ function readOfFailedGuard({ input, output }: Operation): Partial<Operation> {
 }
 
 /** Whether a response reveals if the key exists; a truncated list ends at its last object. */
-export function viewCoversKey({ key: from, end, limit, output }: ObjectView, key: string): boolean {
+export function viewCoversKey(view: ObjectView, key: string): boolean {
+  const { key: from, end, limit, output } = view;
+  const isTruncated = limit > 0 && output.kvs.length >= limit;
+  if (view.isFiltered || (view.isSorted && isTruncated))
+    return output.kvs.some((kv) => kv.key === key);
   if (end === undefined || end === '') return key === from;
   if (key < from || (end !== '\0' && key >= end)) return false;
   const last = output.kvs.at(-1)?.key;
-  const isTruncated = limit > 0 && output.kvs.length >= limit;
   return !isTruncated || last === undefined || key <= last;
 }
 
