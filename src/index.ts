@@ -45,11 +45,13 @@ import {
   type Verdict,
   type Violation,
 } from '../models';
+import type { Widened } from './basics/widened';
 import {
   requireHistory,
   requireModel,
   withNormalizedOutputs,
   type History,
+  type HistoryRecorderOptions as RecorderOptions,
   type Operation,
 } from './history';
 import { processDefaults } from './threads/processDefaults';
@@ -157,7 +159,6 @@ export type {
   HistoryEvent,
   HistoryFormat,
   HistoryMeta,
-  HistoryRecorderOptions,
   HistorySink,
   Invocation,
   Operation,
@@ -167,3 +168,4 @@ export type {
   WatchLog,
   WritableFormat,
 } from './history';
+export type HistoryRecorderOptions = Widened<RecorderOptions, 'clock'>;

@@ -1,5 +1,5 @@
-/** Every export, command and flag of an earlier version still exists. */
-import { execFileSync } from 'node:child_process';
+/** Every export, command and flag of an earlier version still exists, and its types still fit. */
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingIn, type Api } from './testing/api';
@@ -20,6 +20,20 @@ describe('the public API', () => {
     const before = JSON.parse(readFileSync(storedBy(version, 'api.json'), 'utf8')) as Api;
     expect(missingIn(now, before)).toEqual([]);
   });
+});
+
+it('the typed programs of earlier versions compile', () => {
+  // Inside the repository, the name of the package resolves to its build.
+  const programs = versionsWith('programs/typed.ts').map((one) =>
+    storedBy(one, 'programs/typed.ts'),
+  );
+  const flags = '--ignoreConfig --noEmit --strict --skipLibCheck --module node16 --target es2022';
+  const argv = ['node_modules/typescript7/bin/tsc', ...flags.split(' '), '--types', 'node,jest'];
+  const { stdout, status } = spawnSync(process.execPath, [...argv, ...programs], {
+    cwd: ROOT,
+    encoding: 'utf8',
+  });
+  expect({ stdout, status }).toEqual({ stdout: '', status: 0 });
 });
 
 describe('the check for removed public API', () => {

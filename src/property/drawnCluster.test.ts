@@ -79,6 +79,7 @@ it.each([
   [{ settings: { limit: 1 } }, '"settings" needs a fast-check arbitrary'],
   [{ settings: fc.nat() }, '"settings" must be an object'],
   [{ links: ['ordered'] }, 'use fc.constantFrom'],
+  [{ links: 'udp' }, '"links" must be ordered or unordered'],
   [{ links: fc.constant('udp') }, '"links" must be ordered or unordered'],
   [{ examples: [{ operations, cluster: { count: 0 } }] }, '"count" must be a positive integer'],
   [{ examples: [{ operations, cluster: { size: 3 } }] }, 'unknown field "size"'],

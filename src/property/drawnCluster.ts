@@ -63,6 +63,7 @@ export function clustersOf(choices: ClusterChoices): Arbitrary<PlannedCluster> |
   if (settings !== undefined) requireArbitraries({ settings });
   if (Array.isArray(count) || Array.isArray(links))
     throw new TestMistake('to draw "count" or "links" from a list, use fc.constantFrom(...list)');
+  if (typeof links === 'string') requireValidCluster({ links });
   return drawnFieldsOf({ count, links, settings });
 }
 

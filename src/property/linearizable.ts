@@ -20,7 +20,7 @@ import { startInProcess } from './inProcess';
 import { RealTimeStore } from './inRealTime';
 import type { ClientOptions, NodeOptions, PropertyOptions, StoreOptions } from './options';
 import { checkOptionNames } from './optionNames';
-import type { Plan, PlannedCluster, PlanSizes } from './plan';
+import type { Links, Plan, PlannedCluster, PlanSizes } from './plan';
 import { PlanArbitrary, type PlanParts } from './planArbitrary';
 import { progressOf } from './progress';
 import type { OnLongRun } from './runLoop';
@@ -31,7 +31,7 @@ import { startNodes, type AsyncNode } from './sansIo';
 import { withStoreGlobals } from './storeGlobals';
 import { TestMistake } from './testMistake';
 import { defaultOperations, ModelOperations } from './vocabulary';
-import { fixedOf, isArbitrary } from './arbitrary';
+import { fixedOf, isArbitrary, type Drawable } from './arbitrary';
 import { clustersOf, requireValidCluster } from './drawnCluster';
 import type { RaftOptions } from './raftNodes';
 
@@ -106,10 +106,11 @@ export function linearizable<
   Saved,
   Node extends AsyncNode<Message, Saved>,
   Settings = unknown,
->(options: NodeOptions<State, Message, Saved, Node, Settings>): Promise<void>;
+  Order extends string = never,
+>(options: WithLinks<NodeOptions<State, Message, Saved, Node, Settings>, Order>): Promise<void>;
 export function linearizable<State>(options: ClientOptions<State>): Promise<void>;
-export function linearizable<State, Store, Settings = unknown>(
-  options: StoreOptions<State, Store, Settings>,
+export function linearizable<State, Store, Settings = unknown, Order extends string = never>(
+  options: WithLinks<StoreOptions<State, Store, Settings>, Order>,
 ): Promise<void>;
 export async function linearizable<State>(
   options: ClientOptions<State> | VirtualOptions<State>,
@@ -119,6 +120,14 @@ export async function linearizable<State>(
   if ('client' in options) await checkClients(options, vocabulary);
   else await check(virtualProperty(options, vocabulary), options.failover);
 }
+
+/**
+ * Also accepts `links` of the type `string`, but no wrong literal. The compiler infers that type
+ * for a value that `satisfies` a `Partial` or `Pick` of the exported options.
+ */
+type WithLinks<Options, Order> = Omit<Options, 'links'> & {
+  readonly links?: Drawable<Links> | (string extends Order ? Order : never);
+};
 
 type VirtualOptions<State> =
   | NodeOptions<State, unknown, unknown, AsyncNode<unknown, unknown>, object>

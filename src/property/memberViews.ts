@@ -1,5 +1,10 @@
 /** The interfaces of a simulated member: for its own code, for faults and for Raft's rules. */
 
+import type { Unchecked } from '../basics/widened';
+
+/** A string or an object. Wrappers written for earlier releases use it as a string. */
+type LabelOrMessage = Unchecked;
+
 /** The environment of a simulated member: its peers, clock and disk. */
 export interface Self<T> {
   /** The id of this member. Ids start at 0. */
@@ -11,9 +16,9 @@ export interface Self<T> {
    * delayed or lost. If it is lost, the promise never settles, like an RPC without a timeout.
    * `message` is a label for the trace, or the message itself, which the option `raft` needs.
    */
-  call<R>(to: number, message: string | object, run: (member: T) => R | Promise<R>): Promise<R>;
+  call<R>(to: number, message: LabelOrMessage, run: (member: T) => R | Promise<R>): Promise<R>;
   /** Sends a one-way message. On arrival, `deliver` runs on the member `to`, unless it is down. */
-  send(to: number, message: string | object, deliver: (member: T) => unknown): void;
+  send(to: number, message: LabelOrMessage, deliver: (member: T) => unknown): void;
   /** Waits for `ms` on this member's clock. */
   sleep(ms: number): Promise<void>;
   /** Returns the time on this member's clock, in milliseconds. */

@@ -158,7 +158,7 @@ export interface NodeOptions<
    *
    * An error that a node throws fails the run.
    */
-  readonly nodes: NodesOptions<Message, Saved, Node, Settings>;
+  readonly nodes: NodesOptions<Message, Saved, Node, NoInfer<Settings>>;
 }
 
 /** Options of `checkGoNode`. Times follow the election timeout, and links are unordered. */

@@ -11,6 +11,7 @@ import { NoEvidence } from '../failure';
 import type { BuiltInFault, Faults } from '../faults';
 import { check, NO_LEADER_CHANGE, nodeDefaults, propertyOf } from '../linearizable';
 import { checkGoOptionNames } from '../optionNames';
+import type { GoNodeOptions as ExportedOptions } from '../exportedOptions';
 import type { GoNodeOptions } from '../options';
 import type { OnLongRun } from '../runLoop';
 import { ABANDONED_MARK, type StartStore } from '../runPlan';
@@ -44,7 +45,7 @@ const GUESSED_LEADER =
  *
  * @throws PropertyFailure or NoEvidence, as `linearizable` does.
  */
-export async function checkGoNode(path: string, options: GoNodeOptions = {}): Promise<void> {
+export async function checkGoNode(path: string, options: ExportedOptions = {}): Promise<void> {
   checkGoOptionNames(options);
   const node = await prepareNode(path, options);
   console.log(decisionsOf(node, options).join('\n'));

@@ -65,7 +65,9 @@ function libraryBlocks(): readonly string[] {
     'Pass these to `checkLinearizable`. A check that exceeds a limit has the verdict `unknown`.',
     optionTable(pick(limits, 'budgetMs', 'nodesMax', 'bytesMax')),
     '### HistoryRecorder',
-    optionTable(pick(membersOf(file, 'HistoryRecorderOptions'), 'clock', 'sink')),
+    optionTable(
+      pick(membersOf('src/history/recorder.ts', 'HistoryRecorderOptions'), 'clock', 'sink'),
+    ),
     memberTable(
       'Method',
       pick(membersOf(file, 'HistoryRecorder'), 'invoke', 'complete', 'wrap', 'history'),
