@@ -135,7 +135,7 @@ describe('test runs stored by earlier versions', () => {
     expect(checked.verdict).toBe('ok');
     // This version's run has one workload, which is reported without a list of histories.
     if (version === 'f76bb513') expect(checked).toMatchObject({ operations: 1170 });
-    else if (['c5da816a', '7bf058ca', '704baa3e'].includes(version))
+    else if (['c5da816a', '7bf058ca', '704baa3e', '906cbd41'].includes(version))
       expect(checked.histories).toHaveLength(3);
     else {
       const workloads = ['register', 'kv', 'txn', 'compaction', 'coordination'];
@@ -153,6 +153,16 @@ describe('test runs stored by earlier versions', () => {
     expect(regenerated).toMatchObject({
       verdict: (stored as { readonly verdict: string }).verdict,
     });
+  });
+
+  it('include a recovery drill, whose documents can be regenerated', () => {
+    unpack('906cbd41', 'drill.tgz', scratch);
+    const directory = join(scratch, readdirSync(scratch)[0]!);
+    expect(runCli('check', directory)).toMatch(/^ok/);
+    for (const name of ['summary.md', 'index.html']) rmSync(join(directory, name));
+    runCli('report', '--exit-code', directory);
+    expect(readFileSync(join(directory, 'summary.md'), 'utf8')).toMatch(/\b25 (?:checks )?passed/);
+    expect(readFileSync(join(directory, 'index.html'), 'utf8')).toContain('20 keys at revision 21');
   });
 
   it('appear together in one nightly report', () => {

@@ -41,9 +41,12 @@ describe.each(['3.5.0', '3.7.5'])('every entry for etcd %s', (release) => {
   });
 });
 
-it('the known.yaml of 704baa3e keeps its entries', () => {
-  const known = parseKnownFailures(readFileSync(storedBy('704baa3e', 'known.yaml'), 'utf8'));
-  expect(known).toHaveLength(38);
+it.each([
+  ['704baa3e', 38],
+  ['906cbd41', 37],
+])('the known.yaml of %s keeps its %i entries', (version, count) => {
+  const known = parseKnownFailures(readFileSync(storedBy(version, 'known.yaml'), 'utf8'));
+  expect(known).toHaveLength(count);
   expect(unmatchableNotes(known)).toEqual([]);
 });
 

@@ -18,12 +18,21 @@ it('the accepted plan of 519b2a73 keeps its trigger and its harm', () => {
   expect(shows?.trigger).toContain('snapshot before power');
 });
 
-it('the ten accepted plans of 704baa3e open, with their signatures', () => {
-  const folder = storedBy('704baa3e', 'known.plans');
+it.each([
+  ['704baa3e', 10],
+  ['906cbd41', 8],
+])('the accepted plans of %s open, with their signatures', (version, count) => {
+  const folder = storedBy(version, 'known.plans');
   const plans = readdirSync(folder).map((name) =>
     parsePlan(readFileSync(join(folder, name), 'utf8')),
   );
-  expect(plans.filter(({ shows }) => shows?.signature)).toHaveLength(10);
+  expect(plans.filter(({ shows }) => shows?.signature)).toHaveLength(count);
+});
+
+it('the shrunk plan of 906cbd41 keeps its trigger and its crash', () => {
+  const { shows } = parsePlan(readFileSync(storedBy('906cbd41', 'plan.json'), 'utf8'));
+  expect(shows).toMatchObject({ isMinimal: true, crash: { function: 'txn.put' } });
+  expect(shows?.trigger).toContain('put with ignoreLease');
 });
 
 it('the progress of a crash sweep of b4f08cf8 opens', () => {

@@ -24,3 +24,12 @@ it('the rows of 87882448 sent other requests, so they are not compared with thos
   const record = parseRecord(text);
   expect([record.has('rows'), record.has(rowsPart.name)]).toEqual([true, false]);
 });
+
+it('the record of 906cbd41 opens whole, and its rows are compared with those of today', () => {
+  const stored = readFileSync(storedBy('906cbd41', 'known.records/kine.kubernetes.jsonl'), 'utf8');
+  const record = parseRecord(stored);
+  expect(recordText(record)).toBe(stored);
+  expect(record.size).toBe(28);
+  expect([...record.values()].flatMap(({ facts }) => [...facts])).toHaveLength(296);
+  expect(record.get(rowsPart.name)?.facts.size).toBeGreaterThan(0);
+});

@@ -33,6 +33,11 @@ it('the known.yaml of 7bf058ca keeps its entries and its three plans', () => {
   ]);
 });
 
+it('each of the eight plans of 906cbd41 is read with its entry', () => {
+  const known = openKnownFile(storedBy('906cbd41', 'known.yaml'), false);
+  expect(new Set(earlierDefects({ known }).plans.map(({ text }) => text)).size).toBe(8);
+});
+
 it('a plan whose entry was deleted is not replayed, and gets a warning', () => {
   const write = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   const path = storedBy(versionsWith(FILE)[0]!, FILE);

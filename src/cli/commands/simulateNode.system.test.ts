@@ -45,7 +45,7 @@ describeWithGo('crucible simulate --node', (scratch) => {
     expect(Object.keys(faults)).toEqual(expect.arrayContaining(expected));
   });
 
-  it.each(['c5da816a', '48f0788a', '7bf058ca', '2581d118'])(
+  it.each(['c5da816a', '48f0788a', '7bf058ca', '2581d118', '906cbd41'])(
     'replays the plan that %s stored',
     (version) => {
       const { stdout, status } = simulate(

@@ -58,13 +58,15 @@ it('the reference passes the shrunk plan of c5da816a', async () => {
   expect(counts.denied).toBeGreaterThan(0);
 });
 
-it.each(['7bf058ca', '704baa3e'])(
-  'the reference passes the unfinished plan of %s',
-  async (version) => {
-    const { failure, doubt } = await run(readPlan(storedBy(version, 'plan.json')), reference);
-    expect({ failure, doubt }).toEqual({});
-  },
-);
+it.each([
+  ['7bf058ca', 'plan.json'],
+  ['704baa3e', 'plan.json'],
+  ['906cbd41', 'plan.json'],
+  ['906cbd41', 'plan-optional.json'],
+])('the reference passes the stored plan %s/%s', async (version, file) => {
+  const { failure, doubt } = await run(readPlan(storedBy(version, file)), reference);
+  expect({ failure, doubt }).toEqual({});
+});
 
 it.each(['c2548769', '79b3554e'])(
   'the reference passes the plan of %s, with every kind of step',
