@@ -20,7 +20,7 @@ function walk(directory: string): string[] {
   return readdirSync(directory).flatMap((name) => {
     const path = join(directory, name);
     if (statSync(path).isDirectory()) {
-      return ['node_modules', 'dist', 'runs', 'generated'].includes(name) ? [] : walk(path);
+      return ['node_modules', 'dist', 'runs', 'generated', 'programs'].includes(name) ? [] : walk(path);
     }
     return /\.(?:ts|mjs|js|pl|sh|json)$/.test(path) ? [path] : [];
   });

@@ -45,7 +45,7 @@ import {
   type Verdict,
   type Violation,
 } from '../models';
-import type { Widened } from './basics/widened';
+import type { Widened } from './base/helpers/widened';
 import {
   requireHistory,
   requireModel,

@@ -3,7 +3,7 @@
  * uses itself, and also compile in programs that read or call their fields as in earlier releases.
  */
 
-import type { Unchecked, Widened } from '../basics/widened';
+import type { Unchecked, Widened } from '../base/helpers/widened';
 import type * as faults from './faults';
 import type { Configured } from './inProcess';
 import type * as options from './options';

@@ -1,6 +1,6 @@
 /** The interfaces of a simulated member: for its own code, for faults and for Raft's rules. */
 
-import type { Unchecked } from '../basics/widened';
+import type { Unchecked } from '../base/helpers/widened';
 
 /** A string or an object. Wrappers written for earlier releases use it as a string. */
 type LabelOrMessage = Unchecked;
