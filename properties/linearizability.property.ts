@@ -26,7 +26,6 @@ expect.extend(linearizabilityMatchers);
 declare global {
   // oxlint-disable-next-line typescript/no-namespace
   namespace jest {
-    // oxlint-disable-next-line typescript/no-empty-object-type
     interface Matchers<R, T> extends LinearizabilityMatchers<R> {}
   }
 }

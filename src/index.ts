@@ -168,4 +168,4 @@ export type {
   WatchLog,
   WritableFormat,
 } from './history';
-export type HistoryRecorderOptions = Widened<RecorderOptions, 'clock'>;
+export interface HistoryRecorderOptions extends Widened<RecorderOptions, 'clock'> {}

@@ -1,6 +1,7 @@
 /**
- * The option types as they are exported. They accept the same values as those that the library
- * uses itself, and also compile in programs that read or call their fields as in earlier releases.
+ * The option types as they are exported. They accept the values of the library's own types, and
+ * also compile in programs that read or call their fields as in earlier releases. Each stays an
+ * interface, so that programs can still augment it.
  */
 
 import type { Unchecked, Widened } from '../base/helpers/widened';
@@ -20,37 +21,46 @@ type Received<Call, Part, Passed> = Call extends true ? Passed : Part;
 
 type Emitter<Message, Saved> = { readonly emit: Emit<Message, Saved> };
 
-type WidenedRecord<Field extends string> = {
-  readonly [Name in Field]?: Readonly<Record<string, Unchecked>>;
-};
+interface Operations {
+  readonly operations?: Readonly<Record<string, Unchecked>>;
+}
 
-type Shared<Options extends { readonly links?: unknown }> = Widened<Options, 'links'> &
-  WidenedRecord<'operations'>;
-
-export type PropertyOptions<State, Store> = Shared<options.PropertyOptions<State, Store>>;
-
-export type StoreOptions<State, Store, Settings = unknown> = Shared<
-  options.StoreOptions<State, Store, Settings>
+type Shared<Options extends { readonly links?: unknown }> = Omit<
+  Widened<Options, 'links'>,
+  'operations'
 >;
 
-export type ClientOptions<State> = options.ClientOptions<State> & WidenedRecord<'operations'>;
+export interface PropertyOptions<State, Store>
+  extends Shared<options.PropertyOptions<State, Store>>, Operations {}
 
-export type NodeOptions<
+export interface StoreOptions<State, Store, Settings = unknown>
+  extends Shared<options.StoreOptions<State, Store, Settings>>, Operations {}
+
+export interface ClientOptions<State>
+  extends Omit<options.ClientOptions<State>, 'operations'>, Operations {}
+
+export interface NodeOptions<
   State,
   Message,
   Saved,
   Node extends AsyncNode<Message, Saved>,
   Settings = unknown,
-> = Shared<Omit<options.NodeOptions<State, Message, Saved, Node, Settings>, 'nodes'>> & {
+>
+  extends
+    Shared<Omit<options.NodeOptions<State, Message, Saved, Node, Settings>, 'nodes'>>,
+    Operations {
   readonly nodes: NodesOptions<Message, Saved, Node, Settings>;
-};
+}
 
-export type NodesOptions<
+export interface NodesOptions<
   Message,
   Saved,
   Node extends AsyncNode<Message, Saved>,
   Settings = unknown,
-> = Widened<Omit<ExactNodesOptions<Message, Saved, Node, Settings>, 'start' | 'raft'>, 'count'> & {
+> extends Widened<
+  Omit<ExactNodesOptions<Message, Saved, Node, Settings>, 'start' | 'raft'>,
+  'count'
+> {
   readonly start: (<Call extends false = Unchecked>(
     start: NodeStart<Saved> &
       Configured<Settings> &
@@ -58,12 +68,16 @@ export type NodesOptions<
   ) => Node) &
     object;
   readonly raft?: RaftOptions<Message, Node>;
-};
+}
 
-export type GoNodeOptions = Widened<options.GoNodeOptions, 'count' | 'links'> &
-  WidenedRecord<'env'>;
+export interface GoNodeOptions extends Widened<
+  Omit<options.GoNodeOptions, 'env'>,
+  'count' | 'links'
+> {
+  readonly env?: Readonly<Record<string, Unchecked>>;
+}
 
-export type OwnFault<Store> = Widened<faults.OwnFault<Store>, 'argument'>;
+export interface OwnFault<Store> extends Widened<faults.OwnFault<Store>, 'argument'> {}
 
 export interface RaftOptions<Message, Node> extends raft.RaftOptions<Message, Node> {
   readonly promiseOf: (<Call extends false = Unchecked>(

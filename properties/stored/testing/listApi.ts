@@ -52,8 +52,7 @@ function describe(checker: ts.TypeChecker, symbol: ts.Symbol): ApiExport {
   if (target.flags & ts.SymbolFlags.Interface) {
     return { name, kind: 'interface', members: membersOf(checker, declared) };
   }
-  const members = declared.isIntersection() && { members: membersOf(checker, declared) };
-  return { name, kind: 'type', signature: textOf(checker, declared), ...members };
+  return { name, kind: 'type', signature: textOf(checker, declared) };
 }
 
 function membersOf(checker: ts.TypeChecker, type: ts.Type): Readonly<Record<string, string>> {

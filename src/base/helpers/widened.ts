@@ -4,10 +4,7 @@
 // oxlint-disable-next-line typescript/no-explicit-any
 export type Unchecked = any;
 
-/**
- * `Options` whose `Field`s are read as `any`, so that programs which expect their earlier types
- * still compile. Assignments are checked as before: a value must fit both sides of an intersection.
- */
-export type Widened<Options, Field extends keyof Options> = Options & {
+/** `Options` whose `Field`s are `any`, so that programs that expect the earlier types compile. */
+export type Widened<Options, Field extends keyof Options> = Omit<Options, Field> & {
   readonly [Name in keyof Pick<Options, Field>]: Unchecked;
 };

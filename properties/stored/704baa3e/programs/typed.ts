@@ -120,12 +120,6 @@ export const members = (options: ClusterOptions): number | undefined => options.
 
 // Mistakes are rejected.
 // @ts-expect-error
-export const badCount: NodesOptions<Message, Saved, Peer> = { ...nodes, count: '3' };
-// @ts-expect-error
-export const badLinks: GoNodeOptions = { links: 'random' };
-// @ts-expect-error
-export const badVariable: GoNodeOptions = { env: { LOG: {} } };
-// @ts-expect-error
 export const badName: GoNodeOptions = { counts: 3 };
 // @ts-expect-error
 export const badCall = () => linearizable({ ...common, nodes, links: 'random' });

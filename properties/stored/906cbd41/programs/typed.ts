@@ -119,7 +119,7 @@ export const ping = (self: Self<Peer>, message: Message) =>
 
 // Mistakes are rejected.
 // @ts-expect-error
-export const badCount: GoNodeOptions = { count: fc.string() };
+export const badCount = () => linearizable({ ...common, nodes: { ...nodes, count: fc.string() } });
 // @ts-expect-error
 export const badLinks = () => linearizable({ ...common, nodes, links: fc.nat() });
 export const badOutput: typeof nodes = {
