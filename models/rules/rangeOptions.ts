@@ -1,12 +1,14 @@
 /** What the options of a range request mean for the keys in its response. */
 
 import type { EtcdKeyValue, RangeInput, RangeOutput } from '../../src/history';
+import { rangeOptionsOfType } from '../../src/history/rangeOptions';
 import { isInRange } from '../etcd/keyRanges';
+
+const filters = rangeOptionsOfType('lowerBound', 'upperBound');
 
 /** Whether the request may omit keys because of their revisions. */
 export function isFiltered(input: RangeInput): boolean {
-  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = input;
-  return Boolean(minModRevision || maxModRevision || minCreateRevision || maxCreateRevision);
+  return filters.some((name) => Boolean(input[name]));
 }
 
 /** Whether the request asks for any order but that of ascending keys. */
