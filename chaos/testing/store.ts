@@ -3,7 +3,8 @@
  * `chooseRuntime.ts` has set CHAOS_RUNTIME and built the image before the tests load this file.
  *
  * `{ image }` makes `withCluster` start each member as a Testcontainers `GenericContainer`, in
- * `chaos/cluster/targets/containers/memberContainer.ts`. `{ binary }` and `{}` start local processes.
+ * `chaos/cluster/targets/containers/memberContainer.ts`. `{ binary }` and `{}` start local
+ * processes.
  */
 import type { ClusterOptions } from '../api';
 import { REFERENCE_BYTES_MAX } from '../stage/memory';

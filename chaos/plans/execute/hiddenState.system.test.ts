@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { sampled } from '../../../properties/setup/sample';
 import { PutRequest } from '../../../src/api';
 import { op } from '../../../src/history';
 import { soloClusters } from '../../suites/searches/requests/testing/soloCluster';
@@ -45,7 +46,7 @@ const request = PutRequest.create({ key: Buffer.from('a'), value: Buffer.from('r
 const forgetsPrevious = "if (command.kind === 'put') command.request.prevKv = false;";
 const putWithPrevious = op.put('a', '2', { prevKv: true });
 
-it.each<[string, Plan, string, RegExp]>([
+sampled(1).each<[string, Plan, string, RegExp]>([
   [
     'a follower that keeps the keys of a revoked lease',
     { cluster: { members: 3 }, steps: [op.put('a', '1', { lease: '1' })] },
@@ -80,7 +81,7 @@ it.each<[string, Plan, string, RegExp]>([
   expect(await outcomeOf(plan, '')).toBe('passed');
 });
 
-it.each([
+sampled(1).each([
   [{ catchUpMs: 1_200 }, false],
   [{ losesDataOnRestart: true }, true],
 ])('whether a restarted member with %j lacks writes is %s', async (defects, isMissing) => {

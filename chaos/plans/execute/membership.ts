@@ -193,11 +193,12 @@ export class Membership {
         isTimeout: true,
       });
     }
+    const { names } = execution;
     throw new CaseFailure({
       kind: kinds.uneven,
       symptom: `uneven-change:from-${members.roles[member]!}-to-${role}`,
       expected: 'the same decision at both members',
-      actual: `${execution.names[first!]} kept failing (${problem}); ${execution.names[other]}: served`,
+      actual: `${names[first!]} kept failing (${problem}); ${names[other]}: served`,
       needsRepeat: true,
       isTimeout: true,
     });

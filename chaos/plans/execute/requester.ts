@@ -22,6 +22,7 @@ import { waitForKey } from './keyWait';
 import type { Members } from './members';
 import type { Model, Suspicion } from './model';
 import { mayTakeLong } from './needs';
+import { describeExchange, describeRoute } from './requestLines';
 import {
   assertExpected,
   correctOf,
@@ -117,7 +118,8 @@ export class Requester {
         this.hasLostWrite = true;
       }
       const who = `${counted(clients, 'other client')}, ${counted(times, 'time')} each from now on`;
-      execution.lines.push(`${this.where(addressed)}, ${who}: ${describePlanned(requestOf(step))}`);
+      const route = describeRoute(execution.names, addressed);
+      execution.lines.push(`${route}, ${who}: ${describePlanned(requestOf(step))}`);
       return this.contention.start(addressed);
     }
     const reply = await this.sendAlone(addressed);
@@ -160,11 +162,12 @@ export class Requester {
     const here = await this.sendAlone({ step, member }, true);
     if (here.type !== 'rejected') return;
     if ((await this.sendAlone({ step, member: other })).type !== 'served') return;
+    const { names } = execution;
     const failure = {
       kind: kinds.uneven,
       symptom: `uneven:${step.f}`,
       expected: 'the same decision at both members',
-      actual: `${execution.names[member]}: ${describeReply(here)}; ${execution.names[other]}: served`,
+      actual: `${names[member]}: ${describeReply(here)}; ${names[other]}: served`,
       needsRepeat: true,
     } as const;
     if (!this.known.isKnown(failure)) throw new CaseFailure(failure, sinceMs);
@@ -431,22 +434,9 @@ export class Requester {
 
   /** Adds a request to the lines of the case, and returns its index there. */
   private print(sent: Sent, groupStartMs?: number): number {
-    const line = this.execution.lines.push(this.describe(sent, groupStartMs)) - 1;
+    const { lines, names } = this.execution;
+    const line = lines.push(describeExchange(names, sent, groupStartMs)) - 1;
     this.lineOf.set(sent, line);
     return line;
-  }
-
-  /** A request of a concurrent group gets its times in that group, which show what overlapped. */
-  private describe(sent: Sent, groupStartMs?: number): string {
-    const { request, actual, startMs, endMs } = sent;
-    const [from, to] = [startMs, endMs].map((ms) => (ms - (groupStartMs ?? 0)).toFixed(1));
-    const timing = groupStartMs === undefined ? '' : `, concurrently, ${from} to ${to} ms`;
-    return `${this.where(sent)}${timing}: ${describePlanned(request)} -> ${describeReply(actual)}`;
-  }
-
-  private where({ step: { user, via, cancelMs }, member }: Addressed): string {
-    const sender = user === undefined ? '' : user === '' ? ', without a login' : `, as ${user}`;
-    const end = cancelMs === undefined ? '' : `, cancelled after ${cancelMs} ms`;
-    return `${this.execution.names[member]}${sender}${via ? `, via ${via}` : ''}${end}`;
   }
 }

@@ -435,12 +435,8 @@ class Case {
     }
   }
 
-  private failedBy({
-    failure,
-    sinceMs,
-    untilMs,
-    correct,
-  }: Omit<CaseFailure, keyof Error>): CaseEnd {
+  private failedBy(ending: Omit<CaseFailure, keyof Error>): CaseEnd {
+    const { failure, sinceMs, untilMs, correct } = ending;
     const { transcript } = this.execution.cluster;
     const observed = failure.crash
       ? observedCrash(failure.crash)

@@ -66,7 +66,7 @@ export function confirmationStateOf(
   return 'confirmed';
 }
 
-/** Makes the reruns of a proof. A caller that cannot wait for them asks `confirmationStateOf` instead. */
+/** Makes the reruns of a proof. A caller that cannot wait for them asks `confirmationStateOf`. */
 export async function confirm(
   proof: Proof,
   run: (rerun: Rerun) => Promise<Recurrence>,

@@ -27,8 +27,8 @@ const performEtcd: Perform = (by, operation) =>
   by.complete(requestOf(operation), ({ value }) => ({ value }));
 
 /**
- * Performs the etcd requests of the `src/etcd/kubernetes` clients. The history records short names in
- * place of the large values. Leases are granted but never renewed.
+ * Performs the etcd requests of the `src/etcd/kubernetes` clients. The history records short names
+ * in place of the large values. Leases are granted but never renewed.
  */
 const performKubernetes: Perform = ({ client, options }, operation) => {
   const { f, value } = operation;

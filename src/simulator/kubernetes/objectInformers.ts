@@ -1,4 +1,4 @@
-/** Simulated informers (`src/etcd/kubernetes/informer.ts`) that list, watch and record their events. */
+/** Simulated informers (see `src/etcd/kubernetes`) that list, watch and record their events. */
 import type { WatchEvent, WatchLog, WatchResponse } from '../../history';
 import { resourceRange, Informer, resources } from '../../etcd/kubernetes';
 import { type KvEvent, type KvWatchStream, defaultWatch } from '../../reference/kv';

@@ -1,8 +1,8 @@
 /**
  * Kubernetes informers on a real store. Each lists a resource, watches it, and resumes or relists
- * as needed (`src/etcd/kubernetes/informer.ts`). Some restart at random, like an apiserver. Half of them
- * act as watch caches, which request progress notifications for waiting lists. An extra informer
- * watches the key in which Kubernetes records the compacted revision.
+ * as needed (`src/etcd/kubernetes/informer.ts`). Some restart at random, like an apiserver. Half of
+ * them act as watch caches, which request progress notifications for waiting lists. An extra
+ * informer watches the key in which Kubernetes records the compacted revision.
  */
 import { OperationClient } from '../../../../src/etcd/client';
 import { getsProgressRequests } from '../../../../src/etcd/client/progressSupport';

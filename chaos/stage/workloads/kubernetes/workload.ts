@@ -1,7 +1,7 @@
 /**
  * The requests that the Kubernetes apiserver sends: concurrent writers, readers and compactors, and
- * informers that list and watch (see `src/etcd/kubernetes`). Two compactors compete if compaction is
- * allowed; otherwise they only read. The workload sends only requests that Kubernetes sends, and
+ * informers that list and watch (see `src/etcd/kubernetes`). Two compactors compete if compaction
+ * is allowed; otherwise they only read. The workload sends only requests that Kubernetes sends, and
  * checks only guarantees that Kubernetes relies on.
  */
 import {

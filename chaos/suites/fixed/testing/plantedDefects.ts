@@ -359,9 +359,9 @@ export const plantedDefects: Readonly<Record<string, Plant>> = {
 
 /** The situations whose planted defects are in test files of their own. */
 export const ownTests: Readonly<Record<string, string>> = {
-  'data-after-a-kill': '../runners/basics.process.test.ts',
-  'data-after-a-compaction': '../runners/basics.process.test.ts',
-  'racing-creations': '../runners/basics.process.test.ts',
+  'data-after-a-kill': '../harness/basics.process.test.ts',
+  'data-after-a-compaction': '../harness/basics.process.test.ts',
+  'racing-creations': '../harness/basics.process.test.ts',
   'months-in-seconds': 'longLives/longLives.system.test.ts',
   'ids-that-come-round': 'longLives/longLives.system.test.ts',
   'reads-at-a-cut-off-member': 'members/outsiders.system.test.ts',
