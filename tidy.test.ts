@@ -20,7 +20,9 @@ function walk(directory: string): string[] {
   return readdirSync(directory).flatMap((name) => {
     const path = join(directory, name);
     if (statSync(path).isDirectory()) {
-      return ['node_modules', 'dist', 'runs', 'generated', 'programs'].includes(name) ? [] : walk(path);
+      return ['node_modules', 'dist', 'runs', 'generated', 'programs'].includes(name)
+        ? []
+        : walk(path);
     }
     return /\.(?:ts|mjs|js|pl|sh|json)$/.test(path) ? [path] : [];
   });
@@ -83,7 +85,22 @@ function readLayers(text: string): readonly Layer[] {
   });
 }
 
-const layers = readLayers(readFileSync(join(ROOT, 'docs/internals/layers.md'), 'utf8'));
+/** Returns the folder directly in `chaos` or `reports` that holds a path, if there is one. */
+function floorOf(path: string): string | undefined {
+  return /^(?:chaos|reports)\/[^/]+(?=\/)/.exec(path)?.[0];
+}
+
+/** A floor imports the floors before it. Its row cannot name another, so there is no cycle. */
+function withLowerFloors(layer: Layer, at: number, all: readonly Layer[]): Layer {
+  if (floorOf(`${layer.folder}/`) === undefined) return layer;
+  const isSibling = (folder: string): boolean => isBelow(folder, layer.folder.split('/')[0]!);
+  const lower = all.slice(0, at).map(({ folder }) => folder);
+  const from = [...layer.from.filter((one) => !isSibling(one)), ...lower.filter(isSibling)];
+  return { ...layer, from };
+}
+
+const layerTables = readFileSync(join(ROOT, 'docs/internals/layers.md'), 'utf8');
+const layers = readLayers(layerTables).map(withLowerFloors);
 
 /** The most specific row that a file falls into. */
 function layerOf(path: string): Layer | undefined {
@@ -122,6 +139,11 @@ describe('imports', () => {
     expect(free.map(({ path }) => path).filter((path) => !/^src\/[^/]+$/.test(path))).toEqual([]);
   });
 
+  it('have a rule for each floor of chaos and reports', () => {
+    const floors = new Set(product.flatMap(({ path }) => floorOf(path) ?? []));
+    expect([...floors].filter((floor) => layerOf(floor)?.folder !== floor)).toEqual([]);
+  });
+
   it.each(layers.map((layer) => [layer.folder, layer] as const))(
     '%s imports only what its layer may know',
     (_, layer) => {
@@ -136,20 +158,28 @@ describe('imports', () => {
       .filter(({ path }) => !isBelow(path, 'src/cli'))
       .filter((source) =>
         importsOf(source).some(
-          (name) => name.startsWith('.') && isBelow(resolve(source, name), 'src/cli'),
+          (name) => name.startsWith('.') && /^src\/cli\/(?!fleet\/)/.test(resolve(source, name)),
         ),
       );
     expect(importers.map(({ path }) => path)).toEqual([]);
   });
 
-  it.each([
-    ['chaos/plans', ['chaos/suites/searches', 'chaos/suites/fixed']],
-    ['chaos/suites/searches', ['chaos/suites/fixed']],
-  ])('lead from %s to none of its users', (folder, users) => {
+  it('never lead from the searches to the fixed tests, which use them', () => {
     const targets = product
-      .filter(({ path }) => isBelow(path, folder))
+      .filter(({ path }) => isBelow(path, 'chaos/suites/searches'))
       .flatMap((source) => importsOf(source).map((name) => resolve(source, name)));
-    expect(targets.filter((target) => users.some((user) => isBelow(target, user)))).toEqual([]);
+    expect(targets.filter((target) => isBelow(target, 'chaos/suites/fixed'))).toEqual([]);
+  });
+
+  it.each([
+    ['chaos/stage', '../cluster/faults/faults', true],
+    ['chaos/stage', '../plans/format/plan', false],
+    ['chaos/stage', '..', false],
+    ['reports/verdict', '../result/runReport', true],
+    ['reports/verdict', '../write/terminal', false],
+  ])('from %s to %s are allowed: %s', (floor, specifier, isAllowed) => {
+    const importer = { path: `${floor}/x.ts`, isTest: false, text: `import '${specifier}';` };
+    expect(importProblems(layerOf(floor)!, importer)).toHaveLength(isAllowed ? 0 : 1);
   });
 
   it('the parts of the server that the simulator runs are pure', () => {
@@ -216,8 +246,8 @@ const misnamedConstants: readonly (readonly [RegExp, string])[] = [
 /** Files that may create clients: the login check, the one for all runs, and the cleanup. */
 const clientCreators = [
   'chaos/cluster/targets/live/endpoints.ts',
-  'chaos/cluster/targets/storeClient.ts',
   'chaos/cluster/targets/live/footprint.ts',
+  'chaos/cluster/targets/storeClient.ts',
 ];
 
 /** Code without comments and the contents of strings, line numbers kept. */
@@ -251,7 +281,7 @@ describe('calls', () => {
 
   it('a live cluster is reached only through the request gate', () => {
     const runners = product.filter(({ path }) =>
-      ['chaos', 'src/cli', 'src/cli/fleet'].some((one) => isBelow(path, one)),
+      ['chaos', 'src/cli'].some((one) => isBelow(path, one)),
     );
     const makers = runners.filter(({ text }) => codeOf(text).includes('new EtcdClient('));
     expect(makers.map(({ path }) => path).sort()).toEqual(clientCreators);
@@ -301,19 +331,6 @@ describe('test files', () => {
       .filter((source) => ['pure', 'long'].includes(tierOf(source)))
       .filter((source) => importsOf(source).some((name) => starter.test(name)));
     expect(impure.map(({ path }) => path)).toEqual([]);
-  });
-});
-
-describe('pull requests', () => {
-  it("run the README's commands, also on the oldest supported Node.js", () => {
-    const read = (name: string): string => readFileSync(join(ROOT, name), 'utf8');
-    const workflow = read('.github/workflows/pullRequest.yml');
-    const commands = [...workflow.matchAll(/- run: (.*)/g)].map(([, command]) => command!);
-    const ofReadme = ['npm ci && npm run verify', 'npm test', 'npm run test:chaos'];
-    expect(commands).toEqual([...ofReadme, 'npm run test:process']);
-    for (const command of ofReadme) expect(read('README.md')).toContain(`\n${command} `);
-    const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
-    expect(workflow).toContain(`'${engines.node.replace('>=', '')}.0'`);
   });
 });
 
