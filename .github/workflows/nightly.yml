@@ -1,5 +1,6 @@
-# Runs the tests that are too slow for every change: all tests on each supported Node version, and
-# all chaos scenarios on the reference store and etcd. The scenarios are sharded, with one report.
+# Runs the tests that are too slow for every change: all cases of the gate, its tests on each
+# supported Node version, and all chaos scenarios on the reference store and etcd. The scenarios are
+# sharded, with one report.
 name: nightly
 on:
   schedule:
@@ -14,6 +15,9 @@ permissions:
 env:
   MINUTES: ${{ inputs.minutes || '30' }}
 jobs:
+  gate:
+    uses: ./.github/workflows/gate.yml
+    with: { flags: --all }
   tests:
     runs-on: ubuntu-latest
     timeout-minutes: 90
@@ -31,7 +35,7 @@ jobs:
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
       - run: npm ci && npm test && npm run test:slow
         # Use new seeds instead of the fixed one of every commit. A failure prints its seed.
-        env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1', SEARCHES: all }
+        env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1', SEARCHES: all, PAIRS: all }
   audit:
     runs-on: ubuntu-latest
     timeout-minutes: 10
@@ -85,7 +89,7 @@ jobs:
       # Every situation must fail on its defect. Root is needed for a full disk.
       - run: sudo env "PATH=$PATH" MUTANTS=all ETCDS=/tmp/etcds npx jest plantedDefects --maxConcurrency=3
       - run: .ci/buildEtcd /tmp/etcds 3.6.8 3.6.9
-      - run: ETCDS=/tmp/etcds npx jest src/readme
+      - run: ETCDS=/tmp/etcds npx jest src/testing/readme
   recipes:
     runs-on: ubuntu-latest
     timeout-minutes: 45
@@ -98,7 +102,7 @@ jobs:
           /usr/share/zookeeper/bin/zkServer.sh=zookeeper mkfs.ext4=e2fsprogs
       - run: npm ci && npm run build && npx jest chaos/api/recipes.system.test
         env: { RECIPES: all }
-  stores-in-use:
+  live-clusters:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     strategy:

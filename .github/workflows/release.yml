@@ -7,23 +7,22 @@ on:
 permissions:
   contents: read
 jobs:
-  test:
+  gate:
+    uses: ./.github/workflows/gate.yml
+    with: { flags: --all }
+  manifest:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 10
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: 22 }
       - name: Check that the tag matches package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
-      - run: npm ci && npm test && npm run test:process
-      - run: .ci/audit
-      - run: npx jest src/packaging/packed.system.test.ts
-      - run: npm run test:chaos
-        env: { CHAOS_RUNTIME: container }
+      - run: npm ci && .ci/audit
   # The image's version tag comes first, because it can be pushed again and an npm version cannot.
   image:
-    needs: test
+    needs: [gate, manifest]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     permissions: { contents: read, packages: write }

@@ -1,13 +1,18 @@
-# Runs a full verify, and the pure and process tests, before a change is merged: on the oldest
-# supported Node, on a recent one, and on macOS. All other tests run at night.
-name: pull request
-on: pull_request
+# Checks each pull request, and each push to main. Beside the gate, it runs a full verify and the
+# README's other commands on the platforms that the gate lacks: the oldest supported Node, and macOS.
+name: change
+on:
+  pull_request:
+  push:
+    branches: [main]
 permissions:
   contents: read
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
-  cancel-in-progress: true
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
+  gate:
+    uses: ./.github/workflows/gate.yml
   readme:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
@@ -15,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest]
-        node: ['20.19.0', '26.15.1']
+        node: ['20.19.0']
         # This runner has no Docker, so its chaos tests run on processes.
         include: [{ os: macos-latest, node: '22' }]
     steps:

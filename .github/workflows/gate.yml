@@ -1,0 +1,22 @@
+# Runs .ci/run, which installs what it needs. The other workflows call this one.
+name: gate
+on:
+  workflow_call:
+    inputs:
+      flags:
+        description: the flags of .ci/run
+        type: string
+        default: ''
+permissions:
+  contents: read
+jobs:
+  run:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 22, cache: npm }
+      - uses: actions/setup-go@v6
+        with: { go-version: '1.26.8', cache-dependency-path: docs/go/go.sum }
+      - run: .ci/run ${{ inputs.flags }}
