@@ -64,6 +64,7 @@ const config: Config = {
   testSequencer: '<rootDir>/properties/setup/longestTiersFirst.mjs',
   reporters: [
     'default',
+    '<rootDir>/properties/setup/fileTimes.mjs',
     '<rootDir>/properties/setup/notTested.mjs',
     '<rootDir>/properties/setup/failedTests.mjs',
   ],

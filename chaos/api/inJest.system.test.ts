@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import { transformSync } from 'esbuild';
 
+import { beyondSample } from '../../properties/setup/sample';
 import { codeBlocks } from '../../src/testing/codeBlocks';
 import { readPage } from '../../src/testing/manual';
 import { commandLine } from '../cluster/targets/processes/processTable';
@@ -32,15 +33,18 @@ describe('the example project in docs/example', () => {
     expect(passedTests.length).toBeGreaterThanOrEqual(process.platform === 'linux' ? 5 : 3);
   }, 600_000);
 
-  it('fails its crash test when the server is changed not to persist its state', async () => {
-    project.write('server.js', read('server.js').replace('saved: onDisk', 'saved: undefined'));
-    const title = 'writes survive a crash of all members';
-    const results = await project.jest('chaos.test', '-t', title).results;
-    // The final reads show no loss if the clients have overwritten every key since the crash.
-    expect(results[title]!.failureMessages[0]).toMatch(
-      /(?:acknowledged writes? w\w+ lost|cannot be linearized).*Log of m1.*Report: /s,
-    );
-  });
+  beyondSample(it)(
+    'fails its crash test when the server is changed not to persist its state',
+    async () => {
+      project.write('server.js', read('server.js').replace('saved: onDisk', 'saved: undefined'));
+      const title = 'writes survive a crash of all members';
+      const results = await project.jest('chaos.test', '-t', title).results;
+      // The final reads show no loss if the clients have overwritten every key since the crash.
+      expect(results[title]!.failureMessages[0]).toMatch(
+        /(?:acknowledged writes? w\w+ lost|cannot be linearized).*Log of m1.*Report: /s,
+      );
+    },
+  );
 });
 
 it('the Jest examples in the manual pass', async () => {
@@ -59,7 +63,7 @@ it('the Jest examples in the manual pass', async () => {
   expect(statuses.sort()).toEqual(['passed', 'passed', 'passed', 'passed', sweep]);
 }, 600_000);
 
-describe('the example of a crash sweep', () => {
+beyondSample(describe)('the example of a crash sweep', () => {
   const skipReason = fileGateSkipReason();
   if (skipReason !== undefined) {
     it.todo(`skipped: ${skipReason}`);

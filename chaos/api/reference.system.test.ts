@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { beyondSample, sampled } from '../../properties/setup/sample';
 import { assertHolds, faults, makeFault, withCluster, type TestCluster } from '.';
 import { fileGateSkipReason } from '../cluster/targets/fileCalls/fileGate';
 
@@ -38,7 +39,7 @@ test(
   withCluster({ out: OUT_DIR, tls: true, users: true }, killLeaderUnderLoad),
 );
 
-test(
+beyondSample(test)(
   'a follower that falls behind the compacted log catches up from a snapshot',
   withCluster(
     { out: OUT_DIR, flags: ['--snapshot-count', 200, '--snapshot-catchup-entries', 100] },
@@ -55,7 +56,7 @@ test(
   ),
 );
 
-describe.each([
+sampled(1, describe).each([
   ['loses', "A key's version is lower than the number"],
   ['doubles', "A key's version is higher than the number"],
   ['reorders', 'Two writes of one key were acknowledged with the same revision'],

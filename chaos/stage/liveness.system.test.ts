@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { beyondSample } from '../../properties/setup/sample';
 import type { PropertyResult } from '../../reports';
 import { ResponsiveTime } from '../time/clock';
 import { FaultyStore } from '../testing/faultyStores/faultyStore';
@@ -67,7 +68,7 @@ it('if the store hangs early, the availability check fails and no check passes',
   }
 });
 
-describe('a store that serves hardly any client', () => {
+beyondSample(describe)('a store that serves hardly any client', () => {
   afterEach(() => jest.restoreAllMocks());
 
   /** The probes of the supervisor are stubs, so that their duration does not depend on the load. */

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 
+import { beyondSample } from '../../properties/setup/sample';
 import { hasProc } from '../../src/base/runtime/systemFiles';
 
 /** The time limit of `npm run test:chaos`, which a busy machine needs to write 384 MiB. */
@@ -52,23 +53,26 @@ test('kill.chaos.ts detects a member that skips a log entry after a restart', as
   expect(output).toMatch(/^\s+counterexample$/m);
 });
 
-test('lag.chaos.ts detects a leader that never sends a snapshot', async () => {
+beyondSample(test)('lag.chaos.ts detects a leader that never sends a snapshot', async () => {
   const output = await failureOn('neverSendsSnapshots', 'chaos/lag.chaos.ts', '-t', 'kill');
   expect(output).toMatch(/m\d to catch up/);
 });
 
 if (hasProc()) {
-  test('memory.chaos.ts detects a store that keeps its whole log in memory', async () => {
-    const output = await failureOn('keepsEveryEntryInMemory', 'chaos/memory.chaos.ts');
-    expect(output).toMatch(/\d+ MiB written +\d+ MiB of memory/);
-  });
+  beyondSample(test)(
+    'memory.chaos.ts detects a store that keeps its whole log in memory',
+    async () => {
+      const output = await failureOn('keepsEveryEntryInMemory', 'chaos/memory.chaos.ts');
+      expect(output).toMatch(/\d+ MiB written +\d+ MiB of memory/);
+    },
+  );
 } else it.todo('skipped: needs Linux');
 
 describe('without a Docker engine', () => {
   const noEngine = { DOCKER_HOST: `unix://${join(OUT_DIR, 'missing.sock')}` };
   const argv = ['chaos/kill.chaos.ts'];
 
-  it('the chaos tests fall back to local processes and print a notice', async () => {
+  beyondSample(it)('the chaos tests fall back to local processes and print a notice', async () => {
     const { code, output } = await runJest(argv, { ...noEngine, CHAOS_RUNTIME: '' });
     expect(output).toMatch(/Running reference on local processes, not in containers, because /);
     expect(output).toContain('1 passed, 1 total');

@@ -6,6 +6,7 @@
  * By default this tests one or two mutants per class, and one that is known to go undetected.
  * MUTANTS=all tests every mutant, with its saved plans and from seed 1, like `crucible mutants`.
  */
+import { beyondSample, sampled } from '../setup/sample';
 import { readMutants } from './catalogue';
 import { describeKill, testMutant } from './kill';
 import { PATCH_DIRECTORY } from './loader';
@@ -41,7 +42,7 @@ describe('a mutant', () => {
     expect(mutants.map(({ id }) => id)).toEqual(expect.arrayContaining(defaultMutantIds));
   });
 
-  it.each(selected.map((mutant) => [mutant.id, mutant] as const))(
+  sampled(2).each(selected.map((mutant) => [mutant.id, mutant] as const))(
     'is killed by an expected check, with a counterexample: %s',
     async (_id, mutant) => {
       const { swarm, expectedKillers, quickSeed } = mutant;
@@ -61,7 +62,7 @@ describe('a mutant', () => {
 });
 
 describe('a saved simulator regression test', () => {
-  it.each(storedPlanNames().map(storedPlan))(
+  sampled(3).each(storedPlanNames().map(storedPlan))(
     'fails when its bug (mutant $mutant) is reintroduced: $what',
     async (plan) => {
       const patch = catalogue.find(({ id }) => id === plan.mutant)!;
@@ -76,7 +77,7 @@ describe('a saved simulator regression test', () => {
 describe('a mutant that is listed as undetected', () => {
   const undetected = catalogue.filter(({ kind }) => kind === 'known gap');
   const gaps = isFullRun ? undetected : undetected.slice(0, 1);
-  it.each(gaps.map((gap) => [gap.id, gap] as const))(
+  beyondSample(it.each(gaps.map((gap) => [gap.id, gap] as const)))(
     'survives the simulator (if it is killed, change its kind to "mutant"): %s',
     async (_id, gap) => {
       const { caught } = await testMutant(gap, { seedsMax: isFullRun ? 100 : 2, shrinkRunsMax: 0 });
@@ -95,7 +96,7 @@ describe('the canary mutant, an obvious bug,', () => {
 
 describe('a benign code change', () => {
   const benign = catalogue.filter(({ kind }) => kind === 'benign');
-  it.each(benign.map((change, index) => [change.id, change, index] as const))(
+  sampled(1).each(benign.map((change, index) => [change.id, change, index] as const))(
     'causes no false alarm in random or saved simulator runs: %s',
     async (_id, change, index) => {
       // To save time, each saved plan runs against only one benign change, unless MUTANTS=all.

@@ -16,6 +16,7 @@ import { join } from 'node:path';
 import { codeBlocks } from '../../src/testing/codeBlocks';
 import { readPage } from '../../src/testing/manual';
 import { pinFlags } from '../../src/testing/pinnedPackages';
+import { sampled } from '../setup/sample';
 
 const ROOT = join(__dirname, '..', '..');
 const PROJECT = mkdtempSync(join(tmpdir(), 'crucible-libraries-'));
@@ -70,7 +71,7 @@ describe('a Raft library from npm', () => {
     return;
   }
 
-  it.each([
+  sampled(1).each([
     ['gaggle', /^entry 1 was committed as [^]*APPEND_ENTRIES arrives\n.*VIOLATED/, gaggle],
     ['liferaft', /without the committed entry 1[^]*its log has terms \[\]\n.*VIOLATED/, liferaft],
   ])('%s has a safety bug, which is shrunk and replays in a new process', (_, trace, glue) => {

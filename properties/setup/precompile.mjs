@@ -1,6 +1,6 @@
 /**
- * Jest's global setup. It translates everything except the test files with the native TypeScript
- * compiler, which needs a tenth of the CPU time of ts-jest. `transformer.mjs` uses the output.
+ * Jest's global setup. It translates everything with the native TypeScript compiler, which needs a
+ * tenth of the CPU time of ts-jest. `transformer.mjs` uses the output.
  */
 import { execFileSync } from 'node:child_process';
 import {

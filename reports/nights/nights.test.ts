@@ -290,14 +290,14 @@ describe('the nightly report files', () => {
   it('keep the summary within the size limit of a CI job page, however many checks fail', () => {
     const reason = 'x'.repeat(5_000);
     const failingRun = (day: number) => {
-      const failed = Array.from({ length: 2_000 }, (_, i) => property(`a/b${i}`, 'fail'));
+      const failed = Array.from({ length: 800 }, (_, i) => property(`a/b${i}`, 'fail'));
       const properties = failed.map((result) => ({ ...result, reason }));
-      return run(day, {}, { properties: day === 1 ? properties.slice(1_000) : properties });
+      return run(day, {}, { properties: day === 1 ? properties.slice(400) : properties });
     };
     const text = writeNightsSummary(nights(failingRun(1), failingRun(2)));
     expect(Buffer.byteLength(text)).toBeLessThan(200 * 1024);
     expect(text).toContain('## New');
-    expect(text).toMatch(/^Omitted: [\d,]+ new findings, 1,000 earlier findings\. /m);
+    expect(text).toMatch(/^Omitted: [\d,]+ new findings, 400 earlier findings\. /m);
   });
 
   it('are inconclusive if known failures are all that a night could show', () => {

@@ -7,6 +7,7 @@ import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
+import { beyondSample } from '../../properties/setup/sample';
 import type { RunReport } from '../../reports';
 import { op } from '../history';
 
@@ -59,10 +60,12 @@ describeWithEtcd('a comparison with a baseline', () => {
     expect(latest('index.html')).toMatch(/<title>[^<]*1 regression/);
   }, 600_000);
 
-  it.each([
-    [broken, broken, 'both'],
-    [good, broken, 'fixed'],
-  ])(
+  beyondSample(
+    it.each([
+      [broken, broken, 'both'],
+      [good, broken, 'fixed'],
+    ]),
+  )(
     'of %s against %s passes, and lists the defect as %s',
     (target, baseline, outcome) => {
       const run = chaos(`--plan txn.json --target ${target} --baseline ${baseline}`);
@@ -72,46 +75,75 @@ describeWithEtcd('a comparison with a baseline', () => {
     600_000,
   );
 
-  it('gives an accepted build its own flags, and says what has changed since', () => {
-    mkdirSync(join(DIRECTORY, 'accepted'));
-    etcdWith('accepted/etcd', '');
-    writeFileSync(join(DIRECTORY, 'accepted/flags'), '--snapshot-count=500\n');
-    const builds = `--target ${good} --etcd-flags=--max-txn-ops=1 --baseline accepted:accepted`;
-    const run = chaos(`--plan txn.json ${builds}`);
-    expect(run.changes).toHaveLength(1);
-    expect(latest('result.json')).toContain('flags: --snapshot-count=500 → --max-txn-ops=1');
-  }, 600_000);
+  beyondSample(it)(
+    'gives an accepted build its own flags, and says what has changed since',
+    () => {
+      mkdirSync(join(DIRECTORY, 'accepted'));
+      etcdWith('accepted/etcd', '');
+      writeFileSync(join(DIRECTORY, 'accepted/flags'), '--snapshot-count=500\n');
+      const builds = `--target ${good} --etcd-flags=--max-txn-ops=1 --baseline accepted:accepted`;
+      const run = chaos(`--plan txn.json ${builds}`);
+      expect(run.changes).toHaveLength(1);
+      expect(latest('result.json')).toContain('flags: --snapshot-count=500 → --max-txn-ops=1');
+    },
+    600_000,
+  );
 
-  it('only warns if --diff finds no coverage, and lets plans set their flags', () => {
-    const cluster = { members: 1, flags: ['--max-txn-ops=8'] };
-    writeFileSync(join(DIRECTORY, 'flags.json'), planText({ cluster, steps: [op.put('a', '1')] }));
-    writeFileSync(join(DIRECTORY, 'change.diff'), '+++ b/a.go\n@@ -0,0 +1 @@\n+a()\n');
-    expect(chaos(`--plan flags.json --target ${good} --diff change.diff`).status).toBe(0);
-    expect(latest('summary.md')).toContain('No coverage was read');
-  }, 600_000);
+  beyondSample(it)(
+    'only warns if --diff finds no coverage, and lets plans set their flags',
+    () => {
+      const cluster = { members: 1, flags: ['--max-txn-ops=8'] };
+      writeFileSync(
+        join(DIRECTORY, 'flags.json'),
+        planText({ cluster, steps: [op.put('a', '1')] }),
+      );
+      writeFileSync(join(DIRECTORY, 'change.diff'), '+++ b/a.go\n@@ -0,0 +1 @@\n+a()\n');
+      expect(chaos(`--plan flags.json --target ${good} --diff change.diff`).status).toBe(0);
+      expect(latest('summary.md')).toContain('No coverage was read');
+    },
+    600_000,
+  );
 
-  it('is inconclusive if the target fails only its first start', () => {
-    etcdWith('late', '', 'mkdir "$0.started" 2>/dev/null && exit 1');
-    expect(chaos(`--plan txn.json --target etcd:./late --baseline ${good}`).status).toBe(2);
-  }, 600_000);
+  beyondSample(it)(
+    'is inconclusive if the target fails only its first start',
+    () => {
+      etcdWith('late', '', 'mkdir "$0.started" 2>/dev/null && exit 1');
+      expect(chaos(`--plan txn.json --target etcd:./late --baseline ${good}`).status).toBe(2);
+    },
+    600_000,
+  );
 
-  it('fails on request if a response differs that no check judges', () => {
-    const roomy = etcdWith('roomy', '--max-txn-ops=200');
-    const run = chaos(`--plan invalid.json --target ${roomy} --baseline ${good} --fail-on-change`);
-    expect(run).toMatchObject({
-      status: 1,
-      outcomes: [],
-      changes: [{ title: expect.stringContaining('duplicate key') as string }],
-    });
-  }, 600_000);
+  beyondSample(it)(
+    'fails on request if a response differs that no check judges',
+    () => {
+      const roomy = etcdWith('roomy', '--max-txn-ops=200');
+      const run = chaos(
+        `--plan invalid.json --target ${roomy} --baseline ${good} --fail-on-change`,
+      );
+      expect(run).toMatchObject({
+        status: 1,
+        outcomes: [],
+        changes: [{ title: expect.stringContaining('duplicate key') as string }],
+      });
+    },
+    600_000,
+  );
 
-  it('lists a difference that comes after a login', () => {
-    const long = op.txn({ success: Array.from({ length: 129 }, () => op.put('a', '1')) });
-    writePlan('login.json', { f: 'access', value: { change: 'enable' } }, { ...long, user: 'u1' });
-    const roomy = etcdWith('roomy', '--max-txn-ops=200');
-    const { changes } = chaos(`--plan login.json --target ${roomy} --baseline ${good}`);
-    expect(changes).toMatchObject([{ title: expect.stringContaining('as u1') as string }]);
-  }, 600_000);
+  beyondSample(it)(
+    'lists a difference that comes after a login',
+    () => {
+      const long = op.txn({ success: Array.from({ length: 129 }, () => op.put('a', '1')) });
+      writePlan(
+        'login.json',
+        { f: 'access', value: { change: 'enable' } },
+        { ...long, user: 'u1' },
+      );
+      const roomy = etcdWith('roomy', '--max-txn-ops=200');
+      const { changes } = chaos(`--plan login.json --target ${roomy} --baseline ${good}`);
+      expect(changes).toMatchObject([{ title: expect.stringContaining('as u1') as string }]);
+    },
+    600_000,
+  );
 });
 
 describeWithEtcd('an accepted plan', () => {

@@ -11,6 +11,7 @@ import fc from 'fast-check';
 import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
 import { describeWithEtcd } from '../../chaos/testing';
+import { sampled } from '../../properties/setup/sample';
 import type { ApiTable } from '../../reports';
 import type { StoredResult } from '../../reports/result/resultFile';
 import { wordsIn } from '../../reports/result/testing';
@@ -118,14 +119,14 @@ const PANIC_AT_RESTART =
   '[ -e {data}/etcd ] && echo "panic: runtime error: cannot authenticate with $PLAIN" && exit 2';
 
 describeWithEtcd('words from a result, as values of --env, change no decision', () => {
-  it.each([
+  sampled(1).each([
+    ['of validate', validation, ''],
     ['of a night with a wrong response', night(transaction), ''],
     [
       'of a night with a panic that holds a secret',
       night(op.put('a', '1'), kill),
       PANIC_AT_RESTART,
     ],
-    ['of validate', validation, ''],
   ])('%s', (_, observe, start) => {
     const observed = (values: readonly string[]): Observation => {
       const place = newPlace(start, values);

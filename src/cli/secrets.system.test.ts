@@ -11,6 +11,7 @@ import fc from 'fast-check';
 import { planText } from '../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { describeWithEtcd } from '../../chaos/testing';
+import { sampled } from '../../properties/setup/sample';
 import { shellWord } from '../base/helpers/shell';
 import { op } from '../history';
 
@@ -130,9 +131,9 @@ describeWithEtcd('no output of a run holds a secret', () => {
       fewRuns,
     ));
 
-  it.each([
-    ['that has a defect', [], ['m1.log']],
+  sampled(1).each([
     ['that crashes at its start', ['--env', 'FAILS=1'], ['result.json', 'm1.log', 'db.log']],
+    ['that has a defect', [], ['m1.log']],
   ])('from the cluster file of a store %s', (_, options, masked) =>
     fc.assert(
       fc.asyncProperty(cases, async ({ any, words }) => {

@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { sampled } from '../../properties/setup/sample';
 import { codeBlocks } from '../testing/codeBlocks';
 
 const ROOT = join(__dirname, '../..');
@@ -194,23 +195,26 @@ describe("the package's type declarations", () => {
     expect(check(compiler, { ...options, types: [] }, 'consumer.ts')).toEqual({ code: 0, out: '' });
   });
 
-  it.each(resolutions)('compile the chaos examples with resolution %s', (_, compiler, options) => {
-    ['@types', '@jest', 'expect', '@bufbuild', 'fast-check', 'pure-rand'].forEach(link);
-    const page = readFileSync(join(packageDir, 'docs', 'write-tests', 'chaos.md'), 'utf8');
-    const tests = codeBlocks(page, 'js').slice(0, 3);
-    const program = [
-      "import { faults, makeFault, withCluster } from 'raft-crucible/chaos';",
-      ...tests.map((code) => code.replace(/^const .* = require\(.*\n/, '')),
-      '// @ts-expect-error',
-      "faults.kill('m1');",
-    ];
-    const names = [
-      write('chaos.ts', ...program),
-      write('chaosModule.mts', "import { expect } from '@jest/globals';", ...program),
-    ];
-    const result = check(compiler, { ...options, types: ['node', 'jest'] }, ...names);
-    expect(result).toEqual({ code: 0, out: '' });
-  });
+  sampled(1).each(resolutions)(
+    'compile the chaos examples with resolution %s',
+    (_, compiler, options) => {
+      ['@types', '@jest', 'expect', '@bufbuild', 'fast-check', 'pure-rand'].forEach(link);
+      const page = readFileSync(join(packageDir, 'docs', 'write-tests', 'chaos.md'), 'utf8');
+      const tests = codeBlocks(page, 'js').slice(0, 3);
+      const program = [
+        "import { faults, makeFault, withCluster } from 'raft-crucible/chaos';",
+        ...tests.map((code) => code.replace(/^const .* = require\(.*\n/, '')),
+        '// @ts-expect-error',
+        "faults.kill('m1');",
+      ];
+      const names = [
+        write('chaos.ts', ...program),
+        write('chaosModule.mts', "import { expect } from '@jest/globals';", ...program),
+      ];
+      const result = check(compiler, { ...options, types: ['node', 'jest'] }, ...names);
+      expect(result).toEqual({ code: 0, out: '' });
+    },
+  );
 
   it('type-check the documentation examples, including the matchers', () => {
     ['@types', '@jest', 'expect'].forEach(link);

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { beyondSample, sampled } from '../../../properties/setup/sample';
 import {
   faults,
   storageWorkload,
@@ -85,7 +86,7 @@ describe('a sweep with an undo log', () => {
     await expect(sweep('torn', { only, rounds: 20 })).rejects.toThrow('a torn record');
   });
 
-  it.each([
+  sampled(1).each([
     ['zeros', power, /Cause:.*lost: the data of append log/],
     ['retry', { faults: ['error'] }, /lost.*Cause: +I\/O error.*lost: failed log/s],
     ['directory', { disk: 'posix' }, /Cause:.*lost: create log/],
@@ -101,7 +102,7 @@ describe('a sweep with an undo log', () => {
       /Cause: +kill of m1 at a call to write side/,
     ));
 
-  describe('with a torn record', () => {
+  beyondSample(describe)('with a torn record', () => {
     const tearing = { only: ['power@append:log=2-'], rounds: 20 };
     const logOf = (message: string): Buffer =>
       readFileSync(join(/Files: +(.*)/.exec(message)![1]!, 'm1', 'log'));
@@ -150,16 +151,17 @@ describe('a sweep with an undo log', () => {
       sweep('none', { only: ['kill', 'kill:sync:other:write'], limitMs: 2_000 }),
     ).rejects.toThrow('did not come'));
 
-  it('leaves excluded files alone', async () => {
+  beyondSample(it)('leaves excluded files alone', async () => {
     const { points } = await sweep('growth', { ...power, exclude: [/^side$/] });
     expect(points.filter((point) => point.includes('side'))).toEqual([]);
   });
 
   // Two failures of one bug may shrink to the same fault, and are then reported once.
-  it('goes on after a failure', () =>
-    expect(sweep('twoReasons', { ...power, failuresMax: 2 })).rejects.toThrow('Failure 2 of 2'));
+  beyondSample(it)('goes on after a failure', () =>
+    expect(sweep('twoReasons', { ...power, failuresMax: 2 })).rejects.toThrow('Failure 2 of 2'),
+  );
 
-  it('stops at its budget, and resumes where it stopped', async () => {
+  beyondSample(it)('stops at its budget, and resumes where it stopped', async () => {
     const resume = join(out, 'progress', 'sweep.json');
     const first = await sweep('none', { ...power, resume, visitsMax: 2 });
     expect(first.visited).toBe(2);

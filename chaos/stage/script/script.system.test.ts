@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { beyondSample } from '../../../properties/setup/sample';
 import type { Script } from '../../../reports/result/runReport';
 import { AuthService } from '../../../src/api';
 import { op } from '../../../src/history';
@@ -88,17 +89,20 @@ for (const kind of hasTools ? (['etcd', 'reference'] as const) : []) {
     expect(await outcomeOf(script, /send m1 (?:kv\/range|get)/, '$&s')).toBe('inconclusive');
   });
 
-  it(`reports no crash of a healthy ${kind}, and stays away from a port in use`, async () => {
-    await using stage = await open(kind);
-    await stage.done(stage.client.put({ key: 'a', value: '1' }));
-    const script = scriptOf(stage.cluster.transcript, { logText: '' });
-    expect((await runScript(script))?.outcome).toBe('not reproduced');
-    const text = script.text!.replace('survive m1', 'kill -9 "$(<"$DIR/m1.member")"; $&');
-    expect((await runScript({ ...script, text }))?.outcome).toBe('reproduced');
-    const env = { ...process.env, PORTS: new URL(stage.cluster.members()[0]!.clientUrl).port };
-    expect(spawnSync('bash', ['-c', script.text!], { env }).status).toBe(2);
-    expect((await stage.done(stage.client.range({ key: 'a' }))).revision).toBe(2);
-  });
+  beyondSample(it)(
+    `reports no crash of a healthy ${kind}, and stays away from a port in use`,
+    async () => {
+      await using stage = await open(kind);
+      await stage.done(stage.client.put({ key: 'a', value: '1' }));
+      const script = scriptOf(stage.cluster.transcript, { logText: '' });
+      expect((await runScript(script))?.outcome).toBe('not reproduced');
+      const text = script.text!.replace('survive m1', 'kill -9 "$(<"$DIR/m1.member")"; $&');
+      expect((await runScript({ ...script, text }))?.outcome).toBe('reproduced');
+      const env = { ...process.env, PORTS: new URL(stage.cluster.members()[0]!.clientUrl).port };
+      expect(spawnSync('bash', ['-c', script.text!], { env }).status).toBe(2);
+      expect((await stage.done(stage.client.range({ key: 'a' }))).revision).toBe(2);
+    },
+  );
 }
 
 describe('a script for etcd', () => {
@@ -107,32 +111,38 @@ describe('a script for etcd', () => {
     return;
   }
 
-  it('keeps watches on one stream, whatever happens between their creations', async () => {
-    await using stage = await open('etcd');
-    using listener = new Listener(stage);
-    listener.stream.create({ key: 'a' });
-    await stage.done(stage.client.put({ key: 'b', value: '1' }));
-    const sinceMs = performance.now();
-    listener.stream.create({ key: 'b', revision: 2 });
-    await stage.done(stage.client.put({ key: 'b', value: 'wrong' }));
-    await listener.untilOrIdle(() => listener.messages.filter(({ key }) => key).length === 2);
-    const kv = { key: 'b', value: '1', create: 2, mod: 2, version: 1 };
-    const correct = correctEvents([{ type: 'put', kv }], 2, {});
-    const script = scriptOf(stage.cluster.transcript, { sinceMs, correct });
-    expect(script.text!.match(/^ *open \d/gm)).toHaveLength(1);
-    expect(await outcomeOf(script)).toBe('reproduced');
-    expect(await outcomeOf(script, /^ *must .*d3Jvbmc=.*$/m)).toBe('not reproduced');
-    expect(await outcomeOf(script, 'm1 watch', 'm1 unknown')).toBe('inconclusive');
-  });
+  beyondSample(it)(
+    'keeps watches on one stream, whatever happens between their creations',
+    async () => {
+      await using stage = await open('etcd');
+      using listener = new Listener(stage);
+      listener.stream.create({ key: 'a' });
+      await stage.done(stage.client.put({ key: 'b', value: '1' }));
+      const sinceMs = performance.now();
+      listener.stream.create({ key: 'b', revision: 2 });
+      await stage.done(stage.client.put({ key: 'b', value: 'wrong' }));
+      await listener.untilOrIdle(() => listener.messages.filter(({ key }) => key).length === 2);
+      const kv = { key: 'b', value: '1', create: 2, mod: 2, version: 1 };
+      const correct = correctEvents([{ type: 'put', kv }], 2, {});
+      const script = scriptOf(stage.cluster.transcript, { sinceMs, correct });
+      expect(script.text!.match(/^ *open \d/gm)).toHaveLength(1);
+      expect(await outcomeOf(script)).toBe('reproduced');
+      expect(await outcomeOf(script, /^ *must .*d3Jvbmc=.*$/m)).toBe('not reproduced');
+      expect(await outcomeOf(script, 'm1 watch', 'm1 unknown')).toBe('inconclusive');
+    },
+  );
 
-  it('does not take a request that the store lacks for one that it survives', async () => {
-    await using stage = await open('etcd');
-    await stage.client.range({ key: 'a', revision: 9 });
-    await stage.client.send({ f: 'compact', value: { revision: 9 } });
-    const script = scriptOf(stage.cluster.transcript, { logText: '' });
-    expect(await outcomeOf(script)).toBe('not reproduced');
-    expect(await outcomeOf(script, 'kv/compaction', 'kv/unknown')).toBe('inconclusive');
-  });
+  beyondSample(it)(
+    'does not take a request that the store lacks for one that it survives',
+    async () => {
+      await using stage = await open('etcd');
+      await stage.client.range({ key: 'a', revision: 9 });
+      await stage.client.send({ f: 'compact', value: { revision: 9 } });
+      const script = scriptOf(stage.cluster.transcript, { logText: '' });
+      expect(await outcomeOf(script)).toBe('not reproduced');
+      expect(await outcomeOf(script, 'kv/compaction', 'kv/unknown')).toBe('inconclusive');
+    },
+  );
 
   const MEMBER = `etcd --name {name} --data-dir {data}/etcd --initial-cluster {cluster}
     --listen-client-urls http://{host}:{port} --advertise-client-urls http://{host}:{port}
@@ -155,7 +165,7 @@ describe('a script for etcd', () => {
     expect(await outcomeOf(await scriptFor({ command: MEMBER, samePorts }))).toBe('reproduced');
   });
 
-  it('starts a control in place of the members of a cluster file', async () => {
+  beyondSample(it)('starts a control in place of the members of a cluster file', async () => {
     const script = await scriptFor({ command: MEMBER.split(/ +/) });
     const [target, baseline] = ['cluster.yaml', 'baseline.yaml'].map(
       (name) => ({ kind: 'cluster', file: join(directory, name) }) as const,

@@ -1,4 +1,5 @@
 /** No built-in test may pass on a store that hangs, rejects all or returns empty responses. */
+import { sampled } from '../../../properties/setup/sample';
 import type { Situation } from '../harness/situation';
 import { runTest } from '../../stage';
 import { clientOf } from '../../cluster/targets/storeClient';
@@ -65,7 +66,7 @@ const uselessStores: readonly (readonly [string, (request: number) => ResponseMo
 ];
 
 describe.each(uselessStores)('against a store that %s', (_, responseMode) => {
-  it.each(situations.map((situation) => [situation.name, situation] as const))(
+  sampled(10).each(situations.map((situation) => [situation.name, situation] as const))(
     'the built-in test %s terminates and does not pass',
     async (__, situation) => {
       const verdict = await verdictOf(situation, responseMode);

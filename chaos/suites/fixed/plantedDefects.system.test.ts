@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import type { Finding } from '../../../models';
+import { beyondSample, sampled } from '../../../properties/setup/sample';
 import { packageDirectory } from '../../../reports';
 import { candidateIssues } from '../../../reports/defects/upstream';
 import { shellWord } from '../../../src/base/helpers/shell';
@@ -110,18 +111,19 @@ function released({ version, newer, flags = [], restoreEdit }: ReleasedBug): Mak
     makeTarget({ kind: 'etcd', runtime: 'process', flags, ...binaries }, place, options);
 }
 
-for (const [name, plant] of Object.entries(plantedDefects)) {
-  if (!runsAll && !byDefault.includes(name)) continue;
-  check(
-    `${name} fails on a member that ${plant.what}`,
-    async () => {
-      await expectFindings(name, planted(name, plant), plant.kinds ?? [name]);
-    },
-    LIMIT_MS,
-  );
-}
+const plants = Object.entries(plantedDefects).filter(
+  ([name]) => runsAll || byDefault.includes(name),
+);
 
-it(
+sampled(2, check).each(plants.map(([name, plant]) => [name, plant.what, plant] as const))(
+  '%s fails on a member that %s',
+  async (name, _, plant) => {
+    await expectFindings(name, planted(name, plant), plant.kinds ?? [name]);
+  },
+  LIMIT_MS,
+);
+
+beyondSample(it)(
   'a situation that measures time notices a deleted key that comes back',
   async () => {
     const name = 'start-up-after-a-long-history';

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { beyondSample } from '../../../properties/setup/sample';
 import { buildOf } from '../../run/build';
 import { fileGateSkipReason } from '../../cluster/targets/fileCalls/fileGate';
 import { describeWithEtcd } from '../../testing';
@@ -74,33 +75,45 @@ describeWithEtcd('the record of etcd', () => {
     ]);
   }, 900_000);
 
-  it('shows a listener that ignores its revocation list', async () => {
-    expect(
-      await changesOf(etcdWith('--peer-crl-file='), 'certificates with client authentication'),
-    ).toEqual([
-      expect.stringMatching(
-        /^regression: .*a revoked certificate is now accepted by the peer listener$/,
-      ),
-    ]);
-  }, 900_000);
+  beyondSample(it)(
+    'shows a listener that ignores its revocation list',
+    async () => {
+      expect(
+        await changesOf(etcdWith('--peer-crl-file='), 'certificates with client authentication'),
+      ).toEqual([
+        expect.stringMatching(
+          /^regression: .*a revoked certificate is now accepted by the peer listener$/,
+        ),
+      ]);
+    },
+    900_000,
+  );
 
-  it('shows a build that cannot open the data of the baseline', async () => {
-    const picky = etcdWith('', '[ ! -d "$4/member" ] || { echo unknown format; exit 1; }');
-    expect(await changesOf(picky, 'upgrade')).toEqual([
-      'regression: A rolling upgrade from the baseline fails: unknown format',
-    ]);
-    const { facts } = await baseline.recorder.first(named('upgrade'));
-    expect([...facts.values()].map(({ seen }) => seen)).toEqual([
-      { outcome: 'served' },
-      { outcome: 'served' },
-    ]);
-  }, 900_000);
+  beyondSample(it)(
+    'shows a build that cannot open the data of the baseline',
+    async () => {
+      const picky = etcdWith('', '[ ! -d "$4/member" ] || { echo unknown format; exit 1; }');
+      expect(await changesOf(picky, 'upgrade')).toEqual([
+        'regression: A rolling upgrade from the baseline fails: unknown format',
+      ]);
+      const { facts } = await baseline.recorder.first(named('upgrade'));
+      expect([...facts.values()].map(({ seen }) => seen)).toEqual([
+        { outcome: 'served' },
+        { outcome: 'served' },
+      ]);
+    },
+    900_000,
+  );
 
   if (fileGateSkipReason()) it.todo(`skipped: ${fileGateSkipReason()}`);
   else
-    it('shows a sync that is gone', async () => {
-      expect(await changesOf(etcdWith('--unsafe-no-fsync'), 'file calls: writes')).toContain(
-        'changed: During writes, a member no longer syncs member/wal/N-N.wal',
-      );
-    }, 900_000);
+    beyondSample(it)(
+      'shows a sync that is gone',
+      async () => {
+        expect(await changesOf(etcdWith('--unsafe-no-fsync'), 'file calls: writes')).toContain(
+          'changed: During writes, a member no longer syncs member/wal/N-N.wal',
+        );
+      },
+      900_000,
+    );
 });

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { beyondSample } from '../../../properties/setup/sample';
 import { diagnose, requireEvidence } from '../../../reports';
 import { parsePlan } from '../../plans/format/planFile';
 import { LedgerExecutor } from '../../plans/ledger/ledgerExecutor';
@@ -134,7 +135,7 @@ describe('the crash sweep', () => {
     first: 'return Object.assign(right.apply(this, given), { sync: setImmediate });',
   };
 
-  it('gives the power scenario one failure with a named state', async () => {
+  beyondSample(it)('gives the power scenario one failure with a named state', async () => {
     const scenario = scenarioOf({
       ...crashes.tests[0]!,
       run: (_, own) => shrunkPowerFailures(own),
@@ -148,24 +149,27 @@ describe('the crash sweep', () => {
     });
   });
 
-  it('gives a plan that `explore` replays on this build and on a correct one', async () => {
-    // What a missing sync loses depends on timing, but this member loses all at every restart.
-    const makeCluster = planted({
-      ...writesLate,
-      method: 'createDirectory',
-      first: `if (!globalThis.isWiped)
+  beyondSample(it)(
+    'gives a plan that `explore` replays on this build and on a correct one',
+    async () => {
+      // What a missing sync loses depends on timing, but this member loses all at every restart.
+      const makeCluster = planted({
+        ...writesLate,
+        method: 'createDirectory',
+        first: `if (!globalThis.isWiped)
           require('node:fs').rmSync(given[0], { recursive: true, force: true });
         globalThis.isWiped = true;`,
-    });
-    const [found] = await results(crashes, { makeCluster, memberCount: 1, point: 'writes:kill' });
-    const { planFile, signature } = found!.finding!;
-    expect(signature).toBe('crashes:lost:newest');
-    const replayed = await results(exploreScenario, { makeCluster, planFile });
-    expect(replayed[0]!.finding?.signature ?? replayed[0]!.reason).toBe(signature);
-    expect(replayed[0]!.id).toBe('crash-points');
-    const [onReference] = await results(exploreScenario, { makeCluster: reference, planFile });
-    expect([onReference!.verdict, onReference!.reason]).toEqual(['ok', undefined]);
-  });
+      });
+      const [found] = await results(crashes, { makeCluster, memberCount: 1, point: 'writes:kill' });
+      const { planFile, signature } = found!.finding!;
+      expect(signature).toBe('crashes:lost:newest');
+      const replayed = await results(exploreScenario, { makeCluster, planFile });
+      expect(replayed[0]!.finding?.signature ?? replayed[0]!.reason).toBe(signature);
+      expect(replayed[0]!.id).toBe('crash-points');
+      const [onReference] = await results(exploreScenario, { makeCluster: reference, planFile });
+      expect([onReference!.verdict, onReference!.reason]).toEqual(['ok', undefined]);
+    },
+  );
 
   it('rebuilds a crash state, and says what it lost', async () => {
     const state = 'recovery:power@append:member/wal/N.wal';
@@ -198,7 +202,7 @@ describe('the crash sweep', () => {
   });
 });
 
-describe('message faults', () => {
+beyondSample(describe)('message faults', () => {
   if (!canIdentifySockets()) {
     it.todo('skipped: links between processes need Linux');
     return;
@@ -228,7 +232,7 @@ describe('message faults', () => {
   });
 });
 
-describe('file corruption', () => {
+beyondSample(describe)('file corruption', () => {
   const point = 'flip:member/state/N.mdb';
   /** The member skips the verification of its state, by listing no keys to verify. */
   const trustsFiles: PlantedDefect = {

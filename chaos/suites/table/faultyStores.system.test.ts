@@ -2,6 +2,7 @@
  * Tests the table itself. Each row works on the reference store and fails on its planted defect,
  * and each store that the schema generates changes a row, unless it is listed with a reason.
  */
+import { sampled } from '../../../properties/setup/sample';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { profileNames, type ProfileName } from '../../stage/workloads/profile';
 import {
@@ -38,28 +39,43 @@ async function problemsOf<T>(
   return problems.filter((problem) => problem !== undefined).sort();
 }
 
-it.each(profileNames)('each row of the profile %s fails on its planted store', async (profile) => {
-  const problems = await problemsOf(rowsOnBench(profile), async (row, bench) => {
-    const { result, how } = await bench.run(row, profile, () => ({}), true);
-    if (result !== 'works') return `${row.title}: on the correct store, ${how}`;
-    const failures = row.isOptional ? ['wrong', 'unsupported'] : ['wrong'];
-    for (const plant of plantsOf(row)) {
-      const planted = await bench.run(row, profile, plant);
-      if (failures.includes(planted.result) || planted.isLate) return undefined;
-    }
-    return `${row.title}: no planted store makes it wrong`;
+async function problemOfRow(row: Row, profile: ProfileName, bench: RowBench) {
+  const { result, how } = await bench.run(row, profile, () => ({}), true);
+  if (result !== 'works') return `${row.title}: on the correct store, ${how}`;
+  const failures = row.isOptional ? ['wrong', 'unsupported'] : ['wrong'];
+  for (const plant of plantsOf(row)) {
+    const planted = await bench.run(row, profile, plant);
+    if (failures.includes(planted.result) || planted.isLate) return undefined;
+  }
+  return `${row.title}: no planted store makes it wrong`;
+}
+
+/** The rows and the stores are divided into slices, of which the sample has one. */
+const slices = Array.from({ length: 10 }, (_, i) => i);
+const sliceOf = <T>(items: readonly T[], slice: number): readonly T[] =>
+  items.filter((_, i) => i % slices.length === slice);
+
+describe.each(profileNames)('in the profile %s', (profile) => {
+  sampled(1).each(slices)('each row of slice %i fails on its planted store', async (slice) => {
+    const rows = sliceOf(rowsOnBench(profile), slice);
+    expect(rows.length).toBeGreaterThan(0);
+    expect(await problemsOf(rows, (row, bench) => problemOfRow(row, profile, bench))).toEqual([]);
   });
-  expect(problems).toEqual([]);
 });
 
-it('each generated store changes a row, or is listed with a reason', async () => {
+describe('a generated store that is not listed with a reason', () => {
   const rows = rowsOnBench('etcd');
+  /** The requests and fields that each row reaches. */
   const places = new Map(rows.map((row) => [row, new Set<string>()]));
-  const problems = await problemsOf(
-    rows,
-    async (row, bench) => (await bench.run(row, 'etcd', recording(places.get(row)!), true)).how,
-  );
-  expect(problems).toEqual([]);
+
+  beforeAll(async () => {
+    const problems = await problemsOf(
+      rows,
+      async (row, bench) => (await bench.run(row, 'etcd', recording(places.get(row)!), true)).how,
+    );
+    expect(problems).toEqual([]);
+  });
+
   const costOf = ({ isSlow, mayDestroy, control }: Row): number =>
     isSlow || control ? 2 : mayDestroy ? 1 : 0;
   const isNoticed = async ({ place, create }: GeneratedStore, bench: RowBench) => {
@@ -78,11 +94,18 @@ it('each generated store changes a row, or is listed with a reason', async () =>
     return false;
   };
   const unlisted = generatedStores.filter(({ id }) => whyUnnoticed(id) === undefined);
-  expect(
-    await problemsOf(unlisted, async (store, bench) =>
+
+  sampled(1).each(slices)('changes a row, in slice %i', async (slice) => {
+    const stores = sliceOf(unlisted, slice);
+    expect(stores.length).toBeGreaterThan(0);
+    const unnoticed = await problemsOf(stores, async (store, bench) =>
       (await isNoticed(store, bench)) ? undefined : store.id,
-    ),
-  ).toEqual([]);
-  const byKind = groupBy(generatedStores, ({ id }) => whyUnnoticed(id)?.kind ?? 'noticed');
-  console.log([...byKind].map(([kind, { length }]) => `${kind}: ${length}`).join('\n'));
+    );
+    expect(unnoticed).toEqual([]);
+  });
+
+  afterAll(() => {
+    const byKind = groupBy(generatedStores, ({ id }) => whyUnnoticed(id)?.kind ?? 'noticed');
+    console.log([...byKind].map(([kind, { length }]) => `${kind}: ${length}`).join('\n'));
+  });
 });

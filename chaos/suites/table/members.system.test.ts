@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { sampled } from '../../../properties/setup/sample';
 import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
 import { stubCluster } from '../../stage/testing';
 import { makeTarget } from '../../cluster/targets/makeTarget';
@@ -34,7 +35,7 @@ it.each([
   expect(alone?.description.memberCount).toBe(count);
 });
 
-it.each([
+sampled(1).each([
   [['KV.Range freezes RangeResponse.kvs.value'], ['a follower reads the latest write']],
   [
     ['KV.Put does nothing', 'Watch.Watch drops Event.type'],

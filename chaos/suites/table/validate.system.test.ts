@@ -1,5 +1,6 @@
 /** Tests the API rows of `validate` on a real etcd and on faulty stores. */
 import { status } from '@grpc/grpc-js';
+import { beyondSample } from '../../../properties/setup/sample';
 import { RangeRequest } from '../../../src/api';
 import { EtcdClient } from '../../../src/etcd/client';
 import { trustsProgress } from '../../../src/etcd/kubernetes';
@@ -61,7 +62,7 @@ describe('API validation of a store with one defect', () => {
       .map(([title]) => title);
   }
 
-  it('fails exactly one row if a future revision can be compacted', async () => {
+  beyondSample(it)('fails exactly one row if a future revision can be compacted', async () => {
     let isCompacted = false;
     const compacted = Object.assign(new Error(), {
       code: status.OUT_OF_RANGE,
@@ -82,7 +83,7 @@ describe('API validation of a store with one defect', () => {
     expect(changed).toEqual(['compact: a future revision is rejected']);
   });
 
-  it('fails only the row about case if ranges ignore it', async () => {
+  beyondSample(it)('fails only the row about case if ranges ignore it', async () => {
     const changed = await changedBy({
       range: (request, next) => {
         const key = request.key.toString('latin1').replace(/[KW]/, (one) => one.toLowerCase());
@@ -92,29 +93,34 @@ describe('API validation of a store with one defect', () => {
     expect(changed).toEqual(['keys that differ in case']);
   });
 
-  it.each<readonly [string, StoreDefect]>([
-    ['rejects puts', { put: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) }],
-    [
-      'ignores puts that overwrite a value',
-      {
-        put: async (request, next, store) => {
-          const { kvs } = await store.range(RangeRequest.create({ key: request.key }));
-          return next(kvs.length === 0 ? request : { ...request, key: Buffer.from('elsewhere') });
+  beyondSample(
+    it.each<readonly [string, StoreDefect]>([
+      [
+        'rejects puts',
+        { put: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) },
+      ],
+      [
+        'ignores puts that overwrite a value',
+        {
+          put: async (request, next, store) => {
+            const { kvs } = await store.range(RangeRequest.create({ key: request.key }));
+            return next(kvs.length === 0 ? request : { ...request, key: Buffer.from('elsewhere') });
+          },
         },
-      },
-    ],
-    [
-      'rejects deletes outside transactions',
-      { deleteRange: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) },
-    ],
-  ])('fails only put and delete rows if the store %s', async (_, defect) => {
+      ],
+      [
+        'rejects deletes outside transactions',
+        { deleteRange: () => Promise.reject(Object.assign(new Error('no'), unimplemented)) },
+      ],
+    ]),
+  )('fails only put and delete rows if the store %s', async (_, defect) => {
     const changed = await changedBy(defect);
     expect(changed.length).toBeGreaterThan(0);
     expect(changed.filter((title) => !/\b(?:put|delete)\b/.test(title))).toEqual([]);
   });
 });
 
-it.concurrent('validate distinguishes a timeout from a rejection', async () => {
+beyondSample(it.concurrent)('validate distinguishes a timeout from a rejection', async () => {
   const details = 'etcdserver: unhealthy cluster';
   const store = await FaultyStore.start({
     compact: () => new Promise(() => undefined),
@@ -129,7 +135,7 @@ it.concurrent('validate distinguishes a timeout from a rejection', async () => {
   expect(resultsOf(/^hash of all keys at/)).toMatchObject([{ answer: 'refused' }]);
 });
 
-it.concurrent('validate reports no timeout that does not recur', async () => {
+beyondSample(it.concurrent)('validate reports no timeout that does not recur', async () => {
   // The first compaction gets no response, as may happen on a busy machine.
   let compactions = 0;
   const store = await FaultyStore.start({

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 
 import type { Browser, Locator, Page } from 'playwright-core';
 
+import { sampled } from '../../../properties/setup/sample';
 import type { FaultRecord, Operation } from '../../../src/history';
 import type { RunReport } from '../../result/runReport';
 import { sampleReport } from '../../result/testing';
@@ -305,7 +306,7 @@ describe('the page of a run in a browser', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  describe.each([1280, 390])('at a width of %i px', (width) => {
+  sampled(1, describe).each([1280, 390])('at a width of %i px', (width) => {
     testFirstScreen(width);
     testLinks(width);
   });

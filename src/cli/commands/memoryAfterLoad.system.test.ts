@@ -3,6 +3,7 @@
  * in docs/internals/reference-store.md). How close it gets depends on the allocator.
  */
 import { anonymousMiB } from '../../../chaos/stage/gauges/memorySampler';
+import { beyondSample } from '../../../properties/setup/sample';
 import { memoryEnvironment } from '../../base/runtime/memoryEnvironment';
 import { setTimeout as pass } from 'node:timers/promises';
 import { untilOk } from '../../reference/server/testing/memberCluster';
@@ -79,7 +80,7 @@ describe('the memory of a member', () => {
     expect(ratio).toBeLessThan(GROWTH_RATIO_MAX);
   });
 
-  it('grows with the load when the in-memory backend is used', async () => {
+  beyondSample(it)('grows with the load when the in-memory backend is used', async () => {
     const ratio = await growthRatio('--backend', 'memory');
     expect(ratio).toBeGreaterThan(GROWTH_RATIO_MAX);
   });

@@ -18,6 +18,7 @@ import { etcdProcess, findOnPath } from '../../../chaos/cluster/targets/processe
 import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
 import { waitFor } from '../../../chaos/time/wait';
+import { beyondSample } from '../../../properties/setup/sample';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 
@@ -162,24 +163,27 @@ if (findOnPath('etcdctl') === undefined) {
       });
     });
 
-    it('needs no password with auth enabled, and reports an etcd that fails to start', async () => {
-      await saveSnapshot(file, true);
-      const passingRun = rehearse('etcd');
-      expect(passingRun.stdout).toContain('restored 300 keys');
-      expect(passingRun).toMatchObject({ status: exitCodes.ok });
-      expect(passingRun.stdout).toContain('PASSED: the upgrade preserved all data.');
+    beyondSample(it)(
+      'needs no password with auth enabled, and reports an etcd that fails to start',
+      async () => {
+        await saveSnapshot(file, true);
+        const passingRun = rehearse('etcd');
+        expect(passingRun.stdout).toContain('restored 300 keys');
+        expect(passingRun).toMatchObject({ status: exitCodes.ok });
+        expect(passingRun.stdout).toContain('PASSED: the upgrade preserved all data.');
 
-      const newer = join(directory, 'etcd-newer');
-      const banner = `etcd Version: ${versionOf(findOnPath('etcd')!)}`;
-      const end = '{"level":"fatal","msg":"discovery failed","error":"too many learner members"}';
-      const script = `#!/bin/sh\nif [ "$1" = --version ]; then echo '${banner}'; exit; fi\n`;
-      writeFileSync(newer, `${script}echo '${end}'\nexit 1\n`);
-      chmodSync(newer, 0o755);
-      const bad = rehearse(`etcd:${newer}`);
-      expect(bad).toMatchObject({ status: exitCodes.violated });
-      expect(bad.stdout).toMatch(/m1 does not start as .*\n +FAILED: too many learner members\n/);
-      expect(bad.stdout).toMatch(/\nFAILED: m1 does not start as .*\.\n$/);
-      expect(bad.stderr).not.toContain('    at ');
-    });
+        const newer = join(directory, 'etcd-newer');
+        const banner = `etcd Version: ${versionOf(findOnPath('etcd')!)}`;
+        const end = '{"level":"fatal","msg":"discovery failed","error":"too many learner members"}';
+        const script = `#!/bin/sh\nif [ "$1" = --version ]; then echo '${banner}'; exit; fi\n`;
+        writeFileSync(newer, `${script}echo '${end}'\nexit 1\n`);
+        chmodSync(newer, 0o755);
+        const bad = rehearse(`etcd:${newer}`);
+        expect(bad).toMatchObject({ status: exitCodes.violated });
+        expect(bad.stdout).toMatch(/m1 does not start as .*\n +FAILED: too many learner members\n/);
+        expect(bad.stdout).toMatch(/\nFAILED: m1 does not start as .*\.\n$/);
+        expect(bad.stderr).not.toContain('    at ');
+      },
+    );
   });
 }

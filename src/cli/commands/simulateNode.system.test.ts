@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { beyondSample, sampled } from '../../../properties/setup/sample';
 import type { Reached } from '../../property';
 import { buildGo, describeWithGo, PRIMARY } from '../../property/go/testing/goTools';
 
@@ -55,17 +56,21 @@ describeWithGo('crucible simulate --node', (scratch) => {
     },
   );
 
-  it("finds hashicorp/raft's snapshot loop", () => {
-    // The shard skips the 40 plans that pass before it.
-    const search = '--seed 2 --shard 41/50 --workers 1 --shrink-seconds 0.001';
-    const { stdout } = simulate(`--node docs/go/hashicorp --env TRAILING_LOGS=0 ${search}`);
-    expect(stdout).toMatch(/^ +endless exchange of messages: .*"install_snapshot"/m);
-    const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
-    expect(trace).toMatch(/\d{3} x node \d .*installing snapshot/);
-    expect(trace).toMatch(/\d+ x \d to \d: install_snapshot {"raft":{.*"LastLogIndex"/);
-  }, 900_000);
+  beyondSample(it)(
+    "finds hashicorp/raft's snapshot loop",
+    () => {
+      // The shard skips the 40 plans that pass before it.
+      const search = '--seed 2 --shard 41/50 --workers 1 --shrink-seconds 0.001';
+      const { stdout } = simulate(`--node docs/go/hashicorp --env TRAILING_LOGS=0 ${search}`);
+      expect(stdout).toMatch(/^ +endless exchange of messages: .*"install_snapshot"/m);
+      const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
+      expect(trace).toMatch(/\d{3} x node \d .*installing snapshot/);
+      expect(trace).toMatch(/\d+ x \d to \d: install_snapshot {"raft":{.*"LastLogIndex"/);
+    },
+    900_000,
+  );
 
-  it.each([
+  sampled(1).each([
     ['--env MODE=diverge --members 4', /FAILED/],
     ['--vary MODE=disk,diverge --members 3,4 --links both', /Cluster: \d nodes, .*MODE="diverge"/],
   ])('prints a command that exactly replays a failure with %s', (words, text) => {
@@ -78,7 +83,7 @@ describeWithGo('crucible simulate --node', (scratch) => {
     expect(traceOf('replay')).toBe(traceOf('1'));
   });
 
-  it('runs the same plans on any number of workers and shards', () => {
+  beyondSample(it)('runs the same plans on any number of workers and shards', () => {
     const whole = summaryOf('--seeds 40 --workers 1');
     expect(summaryOf('--seeds 40 --workers 3')).toEqual(whole);
     const shards = ['1/2', '2/2'].map((shard) => summaryOf(`--seeds 40 --shard ${shard}`));

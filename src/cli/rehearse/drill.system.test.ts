@@ -24,6 +24,7 @@ import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersio
 import { etcdProcess, findBinary } from '../../../chaos/cluster/targets/processes/etcdProcess';
 import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 import { describeWithEtcd, quickTimings } from '../../../chaos/testing';
+import { sampled } from '../../../properties/setup/sample';
 import type { RunReport } from '../../../reports';
 import { MaintenanceService } from '../../api';
 
@@ -160,13 +161,16 @@ describeWithEtcd('a drill', () => {
     expect([run.copies(), contacts, readFileSync(file).equals(bytes)]).toEqual([[], 0, true]);
   });
 
-  it.each(Object.keys(plants))('reports a failure of its %s step, but no data', async (step) => {
-    const directory = join(ROOT, step);
-    mkdirSync(directory);
-    const report = await plantedDrill(step, directory);
-    expect(failuresOf(report).map(({ id }) => id)).toEqual([`drill-${step}`]);
-    expect(textIn(directory) + JSON.stringify(report)).not.toContain(SECRET);
-  });
+  sampled(1).each(Object.keys(plants))(
+    'reports a failure of its %s step, but no data',
+    async (step) => {
+      const directory = join(ROOT, step);
+      mkdirSync(directory);
+      const report = await plantedDrill(step, directory);
+      expect(failuresOf(report).map(({ id }) => id)).toEqual([`drill-${step}`]);
+      expect(textIn(directory) + JSON.stringify(report)).not.toContain(SECRET);
+    },
+  );
 
   it('keeps its copies from other users, and removes them after Ctrl-C', async () => {
     const run = start(BACKUP);

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { planText } from '../../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 import { clusterFileOf } from '../../../chaos/testing/alteredStores/clusterFile';
+import { sampled } from '../../../properties/setup/sample';
 import type { ApiTable, RunReport } from '../../../reports';
 import { op } from '../../history';
 
@@ -33,7 +34,7 @@ function commandsIn(cwd = mkdtempSync(join(SCRATCH, 'test-'))) {
 
 const DROPS_COUNT = 'KV.Range drops RangeResponse.count';
 
-describe.each([
+sampled(1, describe).each([
   ['revisionZero,smallIds,optionalFields', ['works']],
   ['lateRevision,longTtls,wording', ['works', 'differs']],
 ])('a correct store with %s', (habits, results) => {

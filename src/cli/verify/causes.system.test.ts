@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import { faults, runChaos, workloads, type ChaosResult } from '../../../chaos';
 import { clusterFromFile } from '../../../chaos/cluster/targets/clusterFile/clusterFile';
+import { sampled } from '../../../properties/setup/sample';
 import { diagnose, type PropertyResult } from '../../../reports';
 import { smallDefects, type SmallDefect } from '../../../chaos/testing/faultyStores/smallDefects';
 
@@ -88,17 +89,23 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-describe.each(Object.entries(expectedChecks))('a store with the defect: %s', (defect, rows) => {
-  it.each(Object.entries(rows))('fails only the expected checks under %s', (workload, allowed) => {
-    const result = results.get(`${defect} ${workload}`)!;
-    const roots = rootFailures(result).map(({ id }) => id);
-    expect(roots).not.toEqual([]);
-    expect(allowed).toEqual(expect.arrayContaining(roots));
-    expect(diagnose(result).map(({ finding }) => finding.kind)).toEqual([
-      expectedKinds[defect as SmallDefect],
-    ]);
-    // Every symptom must refer to a root failure in the report.
-    const causes = result.properties.flatMap(({ symptomOf }) => symptomOf ?? []);
-    expect(roots).toEqual(expect.arrayContaining(causes));
-  });
-});
+sampled(2, describe).each(Object.entries(expectedChecks))(
+  'a store with the defect: %s',
+  (defect, rows) => {
+    it.each(Object.entries(rows))(
+      'fails only the expected checks under %s',
+      (workload, allowed) => {
+        const result = results.get(`${defect} ${workload}`)!;
+        const roots = rootFailures(result).map(({ id }) => id);
+        expect(roots).not.toEqual([]);
+        expect(allowed).toEqual(expect.arrayContaining(roots));
+        expect(diagnose(result).map(({ finding }) => finding.kind)).toEqual([
+          expectedKinds[defect as SmallDefect],
+        ]);
+        // Every symptom must refer to a root failure in the report.
+        const causes = result.properties.flatMap(({ symptomOf }) => symptomOf ?? []);
+        expect(roots).toEqual(expect.arrayContaining(causes));
+      },
+    );
+  },
+);

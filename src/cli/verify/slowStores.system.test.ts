@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
+import { beyondSample } from '../../../properties/setup/sample';
 import type { RunReport } from '../../../reports';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { packageDirectory } from '../../base/runtime/packageDirectory';
@@ -42,14 +43,17 @@ function verify(name: string, proxyArgs: string, words: string) {
   });
 }
 
-it.concurrent('a store that responds 1.2 s late gets its minimum of work, and passes', async () => {
-  const words = '--only workloads --workload register --seconds 5 --seed slow';
-  const { status, properties } = await verify('slow', '1200 Infinity', words);
-  const { verdict, evidence } = properties.find(({ id }) => id === 'linearizable')!;
-  expect(properties.flatMap(({ finding }) => finding ?? [])).toEqual([]);
-  expect([status, verdict]).toEqual([exitCodes.ok, 'ok']);
-  expect(evidence.operations).toBeGreaterThanOrEqual(200);
-});
+beyondSample(it.concurrent)(
+  'a store that responds 1.2 s late gets its minimum of work, and passes',
+  async () => {
+    const words = '--only workloads --workload register --seconds 5 --seed slow';
+    const { status, properties } = await verify('slow', '1200 Infinity', words);
+    const { verdict, evidence } = properties.find(({ id }) => id === 'linearizable')!;
+    expect(properties.flatMap(({ finding }) => finding ?? [])).toEqual([]);
+    expect([status, verdict]).toEqual([exitCodes.ok, 'ok']);
+    expect(evidence.operations).toBeGreaterThanOrEqual(200);
+  },
+);
 
 it.concurrent('a deadline stops a slow store, and no unfinished check passes', async () => {
   const words = '--only requests,workloads --workload register --minutes 20s';
@@ -61,11 +65,14 @@ it.concurrent('a deadline stops a slow store, and no unfinished check passes', a
   expect(properties.map(({ reason }) => reason).join()).toContain('more time is needed');
 });
 
-it.concurrent('a store that hangs after each start has a finding, announced at once', async () => {
-  const words = '--only workloads --workload register';
-  const { status, properties, stderr } = await verify('hang', '0 150', words);
-  expect(status).toBe(exitCodes.violated);
-  const causes = properties.filter(({ verdict, symptomOf }) => verdict === 'fail' && !symptomOf);
-  expect(causes.map(({ finding }) => finding!.kind)).toEqual(['hang']);
-  expect(stderr).toContain('register: FOUND: ');
-});
+beyondSample(it.concurrent)(
+  'a store that hangs after each start has a finding, announced at once',
+  async () => {
+    const words = '--only workloads --workload register';
+    const { status, properties, stderr } = await verify('hang', '0 150', words);
+    expect(status).toBe(exitCodes.violated);
+    const causes = properties.filter(({ verdict, symptomOf }) => verdict === 'fail' && !symptomOf);
+    expect(causes.map(({ finding }) => finding!.kind)).toEqual(['hang']);
+    expect(stderr).toContain('register: FOUND: ');
+  },
+);

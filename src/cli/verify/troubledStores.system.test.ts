@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
+import { beyondSample, sampled } from '../../../properties/setup/sample';
 import type { ApiTable, RunReport } from '../../../reports';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
 import { packageDirectory } from '../../base/runtime/packageDirectory';
@@ -39,7 +40,7 @@ function crucible<Output>(command: string, trouble: string, words: readonly stri
 const others = ({ findings }: ApiTable) => findings.filter(({ result }) => result !== 'works');
 
 describe('validate', () => {
-  it.concurrent.each([
+  sampled(1, it.concurrent).each([
     ['stalls', 'put: a value of 1 MiB', 'noResponse', 'put "validate/'],
     ['panics', 'defragment', 'wrong', 'panicked at src/store.rs:42'],
     ['exits', 'defragment', 'wrong', 'exit code 101'],
@@ -54,7 +55,7 @@ describe('validate', () => {
     expect(markdown.match(/^\|.*\]\(https:/gm)).toHaveLength(table.findings.length);
   });
 
-  it.concurrent('blames no row if the writes freeze after each start', async () => {
+  beyondSample(it.concurrent)('blames no row if the writes freeze after each start', async () => {
     const table = await crucible<ApiTable>('validate', 'freezesWrites', [
       '--profile',
       'kubernetes',
@@ -75,11 +76,20 @@ describe('verify', () => {
     expect(properties.find(({ id }) => id === 'requests-alive')!.verdict).toBe('fail');
   });
 
-  it.concurrent('restarts a member whose writes freeze, and the workload goes on', async () => {
-    const words = ['--only', 'workloads', '--workload', 'kv', '--seed', '1', '--out', 'freezes'];
-    const { causes, faults, properties } = await crucible<Result>('verify', 'freezesWrites', words);
-    expect(causes.map(({ signature }) => signature)).toEqual(['hang']);
-    expect(properties.find(({ finding }) => finding?.kind === 'hang')!.finding!.step).toBeDefined();
-    expect(faults.map(({ name }) => name)).toContain('restart after a failure');
-  });
+  beyondSample(it.concurrent)(
+    'restarts a member whose writes freeze, and the workload goes on',
+    async () => {
+      const words = ['--only', 'workloads', '--workload', 'kv', '--seed', '1', '--out', 'freezes'];
+      const { causes, faults, properties } = await crucible<Result>(
+        'verify',
+        'freezesWrites',
+        words,
+      );
+      expect(causes.map(({ signature }) => signature)).toEqual(['hang']);
+      expect(
+        properties.find(({ finding }) => finding?.kind === 'hang')!.finding!.step,
+      ).toBeDefined();
+      expect(faults.map(({ name }) => name)).toContain('restart after a failure');
+    },
+  );
 });

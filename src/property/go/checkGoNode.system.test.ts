@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { beyondSample, sampled } from '../../../properties/setup/sample';
 import { checkGoNode, type GoNodeOptions, type PropertyFailure } from '..';
 import { propertyFailureOf } from '../testing';
 import { caveatsOf, checkMeasuredNode, decisionsOf } from './checkGoNode';
@@ -117,7 +118,7 @@ describeWithGo('a Go node', (scratch) => {
     expect(message).toMatch(/1 on node 1, 1 on node 2: \[chan receive\] main\.main/);
   });
 
-  it('has a race that only a stalled goroutine exposes', async () => {
+  beyondSample(it)('has a race that only a stalled goroutine exposes', async () => {
     const mode = 'memory, applied later';
     await check(mode, { numRuns: 80, faults: { stall: false } });
     const { message, story } = await failureOf(mode);
@@ -125,13 +126,13 @@ describeWithGo('a Go node', (scratch) => {
     expect(story).toContain('FAULT a goroutine of node 0 is stalled');
   });
 
-  it('may rely on the order of the journal, but not under POSIX', async () => {
+  beyondSample(it)('may rely on the order of the journal, but not under POSIX', async () => {
     const mode = 'no directory sync, but another';
     await check(mode, { numRuns: 80 });
     await expect(check(mode, { disk: 'posix' })).rejects.toThrow(/^not linearizable/);
   });
 
-  it.each([
+  sampled(1).each([
     ['panic', 'exits'],
     ['hang', 'progress'],
     ['echo', 'quiescence'],
@@ -148,7 +149,7 @@ describeWithGo('a Go node', (scratch) => {
     expect((await check(mode, { ...options, checks })).runs).toBe(1);
   });
 
-  it.each([
+  sampled(2).each([
     ['no file sync', /^not linearizable/],
     ['no directory sync', /^not linearizable/],
     ['in place', /^not linearizable.*lost: .*append data/s],
@@ -174,7 +175,7 @@ describeWithGo('a Go node', (scratch) => {
     expect(story).toContain('node 0 | got cas ✓');
   });
 
-  it.each([
+  sampled(2).each([
     ['busy', /^node \d is in a busy loop.*main\.misbehave/],
     ['flood', /is in a busy loop: it made \d+ system calls without waiting, and printed "xxx/],
     ['deaf', /"init_ok": it does not read its standard input$/],
@@ -194,7 +195,7 @@ describeWithGo('a Go node', (scratch) => {
     );
   });
 
-  it('gets the same results from its files as a native program', async () => {
+  beyondSample(it)('gets the same results from its files as a native program', async () => {
     const native = buildGo(PRIMARY, join(scratch, 'native'), {});
     const { stderr } = spawnSync(native, { cwd: scratch, env: { MODE: 'files' } });
     expect(String(stderr)).toContain('directory not empty');

@@ -1,4 +1,5 @@
 /** Tests that the watch situations fail on a store that sends too much or too little. */
+import { sampled } from '../../../../properties/setup/sample';
 import type { WatchResponse } from '../../../../src/api';
 import { runTest, type TestVerdict } from '../../../stage';
 import { stubCluster } from '../../../stage/testing';
@@ -40,7 +41,7 @@ const eventAfterCancellation: Deliver = (response) => {
 };
 
 describe('a watch situation', () => {
-  it.each<readonly [string, string, Deliver, object]>([
+  sampled(2).each<readonly [string, string, Deliver, object]>([
     ['watch-from-compaction', 'repeats events', eventsTwice, {}],
     ['watch-from-minus-one', 'repeats events', eventsTwice, {}],
     ['progress-before-the-start', 'repeats events', eventsTwice, {}],
@@ -67,7 +68,7 @@ describe('a watch situation', () => {
     120_000,
   );
 
-  it.each(['watch-from-compaction', 'previous-values-after-a-compaction'])(
+  sampled(1).each(['watch-from-compaction', 'previous-values-after-a-compaction'])(
     '%s passes on a correct store',
     async (name) => {
       expect(await verdictOf(name, (response) => [response])).toMatchObject({ verdict: 'ok' });

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { describeSearch } from '../../../../properties/setup/describeSearch';
+import { beyondSample, sampled } from '../../../../properties/setup/sample';
 import type { PropertyResult } from '../../../../reports';
 import { RangeRequest_SortTarget, type TxnRequest } from '../../../../src/api';
 import { op } from '../../../../src/history';
@@ -105,12 +106,15 @@ const faultyStores: readonly (readonly [string, string, StoreDefect])[] = [
 ];
 
 describe('the random request test', () => {
-  it.each(faultyStores)('reports the defect of a store that %s', async (_, signature, defect) => {
-    const { verdict, finding, counterexample } = (await searchFaulty(defect))('requests');
-    expect(verdict).toBe('fail');
-    expect(finding).toMatchObject({ signature, trigger: 'client' });
-    expect(counterexample!.lines.length).toBeLessThanOrEqual(12);
-  });
+  sampled(1).each(faultyStores)(
+    'reports the defect of a store that %s',
+    async (_, signature, defect) => {
+      const { verdict, finding, counterexample } = (await searchFaulty(defect))('requests');
+      expect(verdict).toBe('fail');
+      expect(finding).toMatchObject({ signature, trigger: 'client' });
+      expect(counterexample!.lines.length).toBeLessThanOrEqual(12);
+    },
+  );
 
   it('fails on a store that sends malformed responses, without aborting the run', async () => {
     const resultOf = await searchFaulty({
@@ -132,7 +136,7 @@ describe('the random request test', () => {
     expect(resultOf('requests').verdict).toBe('fail');
   });
 
-  it('fails on a store that rejects requests that etcd accepts', async () => {
+  beyondSample(it)('fails on a store that rejects requests that etcd accepts', async () => {
     const rejection = Object.assign(new Error(), {
       code: status.INVALID_ARGUMENT,
       details: 'invalid limit',
@@ -146,31 +150,37 @@ describe('the random request test', () => {
     });
   });
 
-  it('passes on a store without leases, and counts the unsupported requests', async () => {
-    const resultOf = await searchFaulty({ without: ['LeaseService'] }, 30);
-    expect(resultOf('requests').verdict).toBe('ok');
-    expect(resultOf('requests').evidence.counts!['unsupported']).toBeGreaterThan(0);
-  });
+  beyondSample(it)(
+    'passes on a store without leases, and counts the unsupported requests',
+    async () => {
+      const resultOf = await searchFaulty({ without: ['LeaseService'] }, 30);
+      expect(resultOf('requests').verdict).toBe('ok');
+      expect(resultOf('requests').evidence.counts!['unsupported']).toBeGreaterThan(0);
+    },
+  );
 
-  it('tolerates concurrent compactions and lease responses without a revision', async () => {
-    let reads = 0;
-    const compacted = Object.assign(new Error(), {
-      code: status.OUT_OF_RANGE,
-      details: 'etcdserver: mvcc: required revision has been compacted',
-    });
-    const noRevision = <R extends ResponseWithHeader>(response: R): R =>
-      withRevision(response, () => 0n);
-    const resultOf = await searchFaulty(
-      {
-        range: (request, next) =>
-          request.revision > 0n && ++reads % 3 === 0 ? Promise.reject(compacted) : next(request),
-        leaseGrant: async (request, next) => noRevision(await next(request)),
-        leaseRevoke: async (request, next) => noRevision(await next(request)),
-      },
-      60,
-    );
-    expect(resultOf('requests')).toMatchObject({ verdict: 'ok' });
-  });
+  beyondSample(it)(
+    'tolerates concurrent compactions and lease responses without a revision',
+    async () => {
+      let reads = 0;
+      const compacted = Object.assign(new Error(), {
+        code: status.OUT_OF_RANGE,
+        details: 'etcdserver: mvcc: required revision has been compacted',
+      });
+      const noRevision = <R extends ResponseWithHeader>(response: R): R =>
+        withRevision(response, () => 0n);
+      const resultOf = await searchFaulty(
+        {
+          range: (request, next) =>
+            request.revision > 0n && ++reads % 3 === 0 ? Promise.reject(compacted) : next(request),
+          leaseGrant: async (request, next) => noRevision(await next(request)),
+          leaseRevoke: async (request, next) => noRevision(await next(request)),
+        },
+        60,
+      );
+      expect(resultOf('requests')).toMatchObject({ verdict: 'ok' });
+    },
+  );
 
   it('passes on a correct store, and leaves no keys behind', async () => {
     const store = await FaultyStore.start({}, {});

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { beyondSample } from '../../../../properties/setup/sample';
 import type { CheckResult } from '../../../../reports';
 import type { MakeCluster } from '../../../stage';
 import { checkRequestsOn, type RequestsOptions } from './requests';
@@ -49,93 +50,115 @@ describe('the random request test', () => {
     expect(startCount).toBe(2);
   });
 
-  it.concurrent('reports a store that loses all data at a restart as one finding', async () => {
-    const results = await search({ losesDataOnRestart: true });
-    expect(verdicts(results)).toEqual([
-      'requests-lasting fail',
-      'requests-calls unknown',
-      'requests ok',
-      'requests-agreement skipped',
-      'requests-alive ok',
-    ]);
-    expect(results[0]!.finding).toMatchObject({
-      signature: 'lost',
-      trigger: 'fault',
-      counts: { steps: 2 },
-    });
-    expect(results[1]!.symptomOf).toBe('requests-lasting');
-  });
+  beyondSample(it.concurrent)(
+    'reports a store that loses all data at a restart as one finding',
+    async () => {
+      const results = await search({ losesDataOnRestart: true });
+      expect(verdicts(results)).toEqual([
+        'requests-lasting fail',
+        'requests-calls unknown',
+        'requests ok',
+        'requests-agreement skipped',
+        'requests-alive ok',
+      ]);
+      expect(results[0]!.finding).toMatchObject({
+        signature: 'lost',
+        trigger: 'fault',
+        counts: { steps: 2 },
+      });
+      expect(results[1]!.symptomOf).toBe('requests-lasting');
+    },
+  );
 
-  it.concurrent("reports a lagging member's reads as stale, not as data loss", async () => {
-    expect(signatures(await search({ catchUpMs: 1_200 }))).toEqual(['stale']);
-  });
+  beyondSample(it.concurrent)(
+    "reports a lagging member's reads as stale, not as data loss",
+    async () => {
+      expect(signatures(await search({ catchUpMs: 1_200 }))).toEqual(['stale']);
+    },
+  );
 
-  it.concurrent('reports always incomplete range reads as wrong, not as data loss', async () => {
-    const found = signatures(await search({ returnsEmptyRanges: true }));
-    expect(found).toContain('wrong-response:kvs-of-range');
-    expect(found.filter((signature) => /^(?:stale|lost|missing)/.test(signature))).toEqual([]);
-  });
+  beyondSample(it.concurrent)(
+    'reports always incomplete range reads as wrong, not as data loss',
+    async () => {
+      const found = signatures(await search({ returnsEmptyRanges: true }));
+      expect(found).toContain('wrong-response:kvs-of-range');
+      expect(found.filter((signature) => /^(?:stale|lost|missing)/.test(signature))).toEqual([]);
+    },
+  );
 
-  it.concurrent('finds both data loss at a restart and a wrong historical read', async () => {
-    const results = await search({ losesDataOnRestart: true, ignoresReadRevision: true });
-    expect(signatures(results)).toEqual(
-      expect.arrayContaining(['lost', 'wrong-response:range-with-revision']),
-    );
-    // The final reads show the second defect in keys, values and revisions alike.
-    expect(signatures(results).filter((one) => one.includes('below-0'))).toHaveLength(1);
-  });
+  beyondSample(it.concurrent)(
+    'finds both data loss at a restart and a wrong historical read',
+    async () => {
+      const results = await search({ losesDataOnRestart: true, ignoresReadRevision: true });
+      expect(signatures(results)).toEqual(
+        expect.arrayContaining(['lost', 'wrong-response:range-with-revision']),
+      );
+      // The final reads show the second defect in keys, values and revisions alike.
+      expect(signatures(results).filter((one) => one.includes('below-0'))).toHaveLength(1);
+    },
+  );
 
   it.concurrent('reports all symptoms of an ignored compaction as one finding', async () => {
     expect(signatures(await search({ ignoresCompaction: true }))).toEqual(['compactionIgnored']);
   });
 
-  it.concurrent('blames a crash loop on its request, even if that got a response', async () => {
-    const panicsAt: SoloDefects['panicsAt'] = ({ kind }) => (kind === 'leaseGrant' ? 7 : undefined);
-    const results = await search({ panicsAt, answersFirst: true });
-    expect(results.find(({ id }) => id === 'requests-alive')!.finding).toMatchObject({
-      title: 'A member crashed in main.apply',
-      step: { text: expect.stringMatching(/grant/i) as string },
-      counts: { steps: 1 },
-      crash: { afterRestart: 'crashes' },
-    });
-  });
+  beyondSample(it.concurrent)(
+    'blames a crash loop on its request, even if that got a response',
+    async () => {
+      const panicsAt: SoloDefects['panicsAt'] = ({ kind }) =>
+        kind === 'leaseGrant' ? 7 : undefined;
+      const results = await search({ panicsAt, answersFirst: true });
+      expect(results.find(({ id }) => id === 'requests-alive')!.finding).toMatchObject({
+        title: 'A member crashed in main.apply',
+        step: { text: expect.stringMatching(/grant/i) as string },
+        counts: { steps: 1 },
+        crash: { afterRestart: 'crashes' },
+      });
+    },
+  );
 
-  it.concurrent('reports one finding for each panic location, whatever the requests', async () => {
-    const lines: Readonly<Record<string, number>> = {
-      delete: 1,
-      deleteRange: 1,
-      txn: 1,
-      compact: 2,
-    };
-    const results = await search({ panicsAt: ({ kind }) => lines[kind] });
-    expect(signatures(results)).toEqual([
-      'crash:main.apply@apply.go:1',
-      'crash:main.apply@apply.go:2',
-    ]);
-  });
+  beyondSample(it.concurrent)(
+    'reports one finding for each panic location, whatever the requests',
+    async () => {
+      const lines: Readonly<Record<string, number>> = {
+        delete: 1,
+        deleteRange: 1,
+        txn: 1,
+        compact: 2,
+      };
+      const results = await search({ panicsAt: ({ kind }) => lines[kind] });
+      expect(signatures(results)).toEqual([
+        'crash:main.apply@apply.go:1',
+        'crash:main.apply@apply.go:2',
+      ]);
+    },
+  );
 
-  it.concurrent('reports a hang after a restart beside a crash', async () => {
+  beyondSample(it.concurrent)('reports a hang after a restart beside a crash', async () => {
     const panicsAt: SoloDefects['panicsAt'] = ({ kind }) =>
       kind === 'leaseRevoke' ? 7 : undefined;
     const results = await search({ panicsAt, hangs: 'always' }, { patienceMs: 2_000 });
     expect(signatures(results)).toEqual(['crash:main.apply@apply.go:7', 'hang']);
   });
 
-  it.concurrent('does not pass if the store stops responding partway through', async () => {
-    const [result] = await search(
-      { writesMax: 30 },
-      // The hang recurs with the past of its cluster, and each smaller plan would wait for it.
-      {
-        comparesOnly: true,
-        amount: { count: 100 },
-        patienceMs: 2_000,
-        shrinkMs: 0,
-        findingsMax: 1,
-      },
-    );
-    expect(result!.evidence.operations).toBeGreaterThan(0);
-    expect(result!.verdict).not.toBe('ok');
-  });
+  beyondSample(it.concurrent)(
+    'does not pass if the store stops responding partway through',
+    async () => {
+      const [result] = await search(
+        { writesMax: 30 },
+        // The hang recurs with the past of its cluster, and each smaller plan would wait for it.
+        {
+          comparesOnly: true,
+          amount: { count: 100 },
+          patienceMs: 2_000,
+          shrinkMs: 0,
+          findingsMax: 1,
+        },
+      );
+      expect(result!.evidence.operations).toBeGreaterThan(0);
+      expect(result!.verdict).not.toBe('ok');
+    },
+  );
 
   it.concurrent('is inconclusive for a wrong response that a new store does not give', async () => {
     let startCount = 0;

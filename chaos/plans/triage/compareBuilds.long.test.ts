@@ -1,4 +1,5 @@
 /** Tests the comparison on builds that fail at known rates. docs/benchmarks.md has more pairs. */
+import { sampled } from '../../../properties/setup/sample';
 import { Random } from '../../time/random';
 import { compareBuilds, outcomeOf, type Precedent } from './compareBuilds';
 
@@ -23,7 +24,7 @@ async function sharesOf(
   return shares;
 }
 
-it.each([0.05, 0.15, 0.3, 0.5, 0.8])(
+sampled(1).each([0.05, 0.15, 0.3, 0.5, 0.8])(
   'a race of %d on both builds is called a regression less than once in 200 trials',
   async (rate) => {
     const { both, only } = await sharesOf(rate, rate, 10_000);
