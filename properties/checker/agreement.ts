@@ -2,10 +2,10 @@
 
 import fc from 'fast-check';
 import { checkLinearizable, type CheckOptions, type Model, type Verdict } from '../../models';
-import { linearizationError } from '../../models/checker/linearization';
 import { partitionHistory } from '../../models/checker/partitions';
-import { bruteForceSearch } from '../../models/checker/bruteForceSearch';
+import { bruteForceSearch } from './bruteForceSearch';
 import type { Operation } from '../../src/history';
+import { linearizationError } from './linearizationError';
 
 /** Asserts that the checker and brute force agree, and that their linearizations are valid. */
 export function expectAgreement<State>(

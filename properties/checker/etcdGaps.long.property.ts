@@ -1,10 +1,10 @@
 /** Etcd histories without a watch, in which the checker must find the writers of revision gaps. */
 
 import { checkLinearizable, etcd } from '../../models';
-import { linearizationError } from '../../models/checker/linearization';
 import { partitionHistory } from '../../models/checker/partitions';
 import { mulberry } from '../../src/base/helpers/mulberry';
 import type { Operation, RangeOutput } from '../../src/history';
+import { linearizationError } from './linearizationError';
 import { longHistory, longWorkloads, type LongWorkload } from './longHistories';
 import { etcdSubject } from './sequentialObjects';
 

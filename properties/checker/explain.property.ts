@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { checkLinearizable, counterexamples, kv, register, type Model } from '../../models';
 import { partitionHistory } from '../../models/checker/partitions';
-import { bruteForceSearch } from '../../models/checker/bruteForceSearch';
+import { bruteForceSearch } from './bruteForceSearch';
 import { truncateAt, RelaxedSearch } from '../../models/explain/relaxedSearch';
 import type { Operation } from '../../src/history';
 import { kvHistory } from './kvHistories';

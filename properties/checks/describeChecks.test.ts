@@ -1,6 +1,6 @@
 /** How a failing check is reported to tests and to mutation testing. */
 import fc from 'fast-check';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from './assertions';
 import { listOf } from '../arbitraries/lists';
 import { asyncPropertyCheck, propertyCheck } from './check';
 import { assertCheck } from './describeChecks';

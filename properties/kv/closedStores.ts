@@ -1,7 +1,7 @@
 /** Closes a store at any moment, even mid-write. Its on-disk table must close exactly once. */
 import fc from 'fast-check';
 import { MemoryTables, OverlayStore, type StoreView } from '../../src/reference/kv';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

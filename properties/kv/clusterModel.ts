@@ -16,7 +16,7 @@ import {
   type MembershipChange,
   type PutRequest,
 } from '../../src/reference/kv';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 
 export const conf = { ...emptyConf, voters: [1] };
 

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { StateMachine, type KeyCommand } from '../../src/reference/kv';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck } from '../checks/check';
 import { commands } from './commands';
 import { catchUpBySnapshot } from './follower';

@@ -14,7 +14,7 @@ import {
   type RangeRequest,
   type RangeResult,
 } from '../../src/reference/kv';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { commands, everything, putRequests, rangeRequests } from './commands';
 import { MachineModel } from './machineModel';
 import { assertAuditPasses } from './stateAudit';

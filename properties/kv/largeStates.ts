@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { StateMachine } from '../../src/reference/kv';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { everything } from './commands';

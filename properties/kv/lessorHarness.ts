@@ -1,7 +1,7 @@
 /** Compares the lessor's expiries, renewals and checkpoints with a model, across leader changes. */
 import fc from 'fast-check';
 import { Lessor, type LeaseState } from '../../src/reference/kv';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { weighted } from '../arbitraries/lists';
 
 const RETRY_MS = 3000;

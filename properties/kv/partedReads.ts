@@ -14,7 +14,7 @@ import {
   type RangeResult,
   type ScanBudget,
 } from '../../src/reference/kv';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

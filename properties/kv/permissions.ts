@@ -5,7 +5,7 @@ import { KvError, StateMachine, type Command } from '../../src/reference/kv';
 import { noPermission } from '../../src/reference/kv/access/accessState';
 import type { AccessChange, KeyPermission } from '../../src/reference/kv/access/accessChange';
 import type { UserCommand } from '../../src/reference/kv/types';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import {
   checkPermission,
   requirementsOf,

@@ -14,7 +14,7 @@ import {
 } from '../../src/reference/kv';
 import type { DurableTable } from '../../src/reference/kv/store/durableTable';
 import { META_KEY } from '../../src/reference/kv/store/longKeys';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { canonicalJson } from '../../models/oracle/canonicalJson';
 import { commands } from './commands';
 import { assertAuditPasses } from './stateAudit';

@@ -1,7 +1,7 @@
 /** Compares the state machine with the naive model on random commands, reads and histories. */
 import fc from 'fast-check';
 import { KvError, StateMachine, type KeyCommand } from '../../src/reference/kv';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { canonicalJson } from '../../models/oracle/canonicalJson';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { commands, everything, rangeRequests } from './commands';

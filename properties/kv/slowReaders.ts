@@ -3,7 +3,7 @@
  * them from history. Progress responses may be dropped too. One client disconnects without reading.
  */
 import fc from 'fast-check';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { watchActionLists, bufferLimits, type WatchAction } from './watchActions';
 import { WatchHarness } from './watchHarness';
 import { propertyCheck } from '../checks/check';

@@ -1,6 +1,6 @@
 /** Runs the state machine's self-check, which compares its data with its hashes and counters. */
 import type { StateMachine } from '../../src/reference/kv';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 
 export function assertAuditPasses(machine: StateMachine): void {
   const audit = machine.audit();

@@ -17,7 +17,7 @@ import { StateDirectory } from '../../src/reference/stateStore/stateDirectory';
 import { listOf } from '../arbitraries/lists';
 import { commands } from './commands';
 import { FakeEngine } from './fakeEngine';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { assertAuditPasses } from './stateAudit';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

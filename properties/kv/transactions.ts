@@ -3,7 +3,7 @@
  * They must fail only if, at any depth, two writes overlap or a read's revision is compacted.
  */
 import fc from 'fast-check';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { hasOverlap } from '../../models/oracle/naiveModel';
 import { op } from '../../src/history';
 import { checkTxn } from '../../src/reference/kv/validate';

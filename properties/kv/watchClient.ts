@@ -13,7 +13,7 @@ import {
   type KvWatchResponse,
   type KvWatchStream,
 } from '../../src/reference/kv';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { canonicalJson } from '../../models/oracle/canonicalJson';
 import type { MachineModel } from './machineModel';
 

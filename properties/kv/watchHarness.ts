@@ -10,7 +10,7 @@ import {
   type KvEvent,
 } from '../../src/reference/kv';
 import { bytesOfEvent } from '../../src/reference/kv/history';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { MachineModel } from './machineModel';
 import { STREAM_COUNT, type WatchAction } from './watchActions';
 import { WatchClient, type WatchOpener } from './watchClient';

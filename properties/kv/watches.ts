@@ -1,6 +1,6 @@
 /** Compares all watches with the naive model, and checks that closed watches leak nothing. */
 import fc from 'fast-check';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { watchActionLists, bufferLimits, STREAM_COUNT, type WatchAction } from './watchActions';
 import { WatchHarness } from './watchHarness';
 import { propertyCheck } from '../checks/check';

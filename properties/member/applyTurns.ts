@@ -7,7 +7,7 @@ import { emptyMessage } from '../../src/reference/raft';
 import type { Entry } from '../../src/reference/raft/types';
 import { ApplyLane } from '../../src/reference/member/applyLane';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import { DurableMembers } from '../../src/reference/server/testing/durableMembers';
 import { testMemberRecord } from '../../src/reference/server/testing/driverCluster';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { assertAuditPasses } from '../kv/stateAudit';

@@ -9,7 +9,7 @@ import type { SnapshotMetadata } from '../../src/reference/raft/types';
 import { SnapshotInstaller } from '../../src/reference/member/snapshots/snapshotInstaller';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
 import { SnapshotStore } from '../../src/reference/storage/snapshotStore';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { TestDisk } from '../storage/testDisk';
 

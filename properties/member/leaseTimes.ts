@@ -11,7 +11,7 @@ import {
   LeaseMember,
   TICK_MS,
 } from '../../src/reference/server/testing/leaseMember';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck } from '../checks/check';
 

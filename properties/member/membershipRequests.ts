@@ -11,7 +11,7 @@ import { resolveDriverOptions } from '../../src/reference/member/driverOptions';
 import { MembershipChanges } from '../../src/reference/member/membership/membershipChanges';
 import { NotServed } from '../../src/reference/member/notServed';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

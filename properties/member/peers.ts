@@ -7,7 +7,7 @@ import { emptyCluster } from '../../src/reference/kv';
 import type { RaftNode } from '../../src/reference/raft';
 import { followMembership } from '../../src/reference/member/membership/followMembership';
 import { nextLeaderOf } from '../../src/reference/member/membership/successor';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

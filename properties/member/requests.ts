@@ -10,7 +10,7 @@ import { PeerCalls } from '../../src/reference/member/peerCalls';
 import { Proposals } from '../../src/reference/member/proposals';
 import { ReadBarriers } from '../../src/reference/member/readBarriers';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { choice, listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

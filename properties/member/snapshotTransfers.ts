@@ -12,7 +12,7 @@ import { SnapshotSender } from '../../src/reference/member/snapshots/snapshotSen
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
 import { SnapshotStore } from '../../src/reference/storage/snapshotStore';
 import type { SnapshotAck, SnapshotChunk } from '../../src/reference/transport/transport';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { seededRandom, TestDisk } from '../storage/testDisk';
 

@@ -8,7 +8,7 @@ import { emptyConf } from '../../src/reference/raft';
 import { LeaseMember, TICK_MS } from '../../src/reference/server/testing/leaseMember';
 import { LogStore } from '../../src/reference/storage/logStore';
 import { SnapshotStore } from '../../src/reference/storage/snapshotStore';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { everything } from '../kv/commands';
 import { seededRandom, TestDisk } from '../storage/testDisk';
 import { propertyCheck } from '../checks/check';

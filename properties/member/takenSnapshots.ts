@@ -12,7 +12,7 @@ import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
 import type { SyncDone } from '../../src/reference/storage/disk';
 import { LogStore } from '../../src/reference/storage/logStore';
 import { SnapshotStore } from '../../src/reference/storage/snapshotStore';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { TestDisk } from '../storage/testDisk';

@@ -9,7 +9,7 @@ import { resolveDriverOptions } from '../../src/reference/member/driverOptions';
 import { LeaderTransfers } from '../../src/reference/member/membership/leaderTransfers';
 import { NotServed } from '../../src/reference/member/notServed';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

@@ -4,7 +4,7 @@ import type { PersistWork } from '../../src/reference/raft/types';
 import type { SyncDone } from '../../src/reference/storage/disk';
 import type { LogStore, LogWork } from '../../src/reference/storage/logStore';
 import { PersistLane } from '../../src/reference/member/persistLane';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

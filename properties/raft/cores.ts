@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { membersOf } from '../../src/reference/raft';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { RaftTestCluster } from './cluster';
 import {
   changingMembership,

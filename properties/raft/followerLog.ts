@@ -16,7 +16,7 @@ import {
   type PersistWork,
   type Term,
 } from '../../src/reference/raft';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { choice, listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

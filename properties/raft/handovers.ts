@@ -5,7 +5,7 @@
  */
 import fc from 'fast-check';
 import { emptyConf, MemoryLog, RaftNode, type Message } from '../../src/reference/raft';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { seededRandom } from '../storage/testDisk';
 import { RaftTestCluster } from './cluster';

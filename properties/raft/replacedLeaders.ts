@@ -3,7 +3,7 @@
  * reads nor commits may rely on acknowledgements from its earlier term.
  */
 import fc from 'fast-check';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { RaftTestCluster } from './cluster';
 import { raftActions, runActions } from './randomRun';

@@ -7,7 +7,7 @@ import { Inflights } from '../../src/reference/raft/inflights';
 import { ReadQueue } from '../../src/reference/raft/readQueue';
 import { Tracker } from '../../src/reference/raft/tracker';
 import { emptyConf } from '../../src/reference/raft';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

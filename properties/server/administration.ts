@@ -8,7 +8,7 @@ import type {
   MemberStatus,
 } from '../../src/reference/server/services';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { UnaryCalls, type MethodName } from './unaryCalls';

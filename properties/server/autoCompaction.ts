@@ -12,7 +12,7 @@ import {
   type AutoCompaction,
 } from '../../src/reference/server/maintenance/autoCompactor';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

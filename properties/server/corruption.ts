@@ -8,7 +8,7 @@ import { NotServed } from '../../src/reference/member/notServed';
 import { CorruptionMonitor } from '../../src/reference/server/maintenance/corruptionMonitor';
 import { encodeHash, hashResponse } from '../../src/reference/server/maintenance/peerHash';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { checkHealth, probes, runChecks } from '../../src/reference/server/metrics/health';
 import type { Backend } from '../../src/reference/server/services';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { DurableMembers } from '../../src/reference/server/testing/durableMembers';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { IdleTrim } from '../../src/reference/server/maintenance/idleTrim';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { MIB } from '../../src/base/helpers/sizes';
 

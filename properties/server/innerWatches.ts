@@ -6,7 +6,7 @@ import { getEventListeners } from 'node:events';
 import fc from 'fast-check';
 import { InternalWatch } from '../../src/reference/server/services/innerWatch';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 

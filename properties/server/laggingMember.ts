@@ -20,7 +20,7 @@ import {
   MemberBackend,
   type MemberBackendConfig,
 } from '../../src/reference/server/assembly/memberBackend';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { membershipChanges, conf } from '../kv/clusterModel';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { commands } from '../kv/commands';

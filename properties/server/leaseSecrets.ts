@@ -6,7 +6,7 @@ import { SoloBackend } from '../../src/reference/server/services/testing/soloBac
 import type { Command } from '../../src/reference/kv';
 import type { AccessChange } from '../../src/reference/kv/access/accessChange';
 import { noPermission } from '../../src/reference/kv/access/accessState';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { UnaryCalls } from './unaryCalls';

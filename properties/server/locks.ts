@@ -12,7 +12,7 @@ import { KeyQueue } from '../../src/reference/server/services/keyQueue';
 import { lockHandlers } from '../../src/reference/server/services/lockService';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
 import { WaitingCalls } from '../../src/reference/server/services/waitingCalls';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { settlePromises } from '../checks/settle';

@@ -5,7 +5,7 @@ import { noAccessControl, type AccessState } from '../../src/reference/kv/access
 import { KvError } from '../../src/reference/kv';
 import type { ServiceContext } from '../../src/reference/server/services/serviceContext';
 import { loginOf, makeToken } from '../../src/reference/server/services/logins';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

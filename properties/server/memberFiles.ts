@@ -14,7 +14,7 @@ import {
   SavedSnapshotFile,
   SavedSnapshotWriter,
 } from '../../src/reference/server/maintenance/savedSnapshot';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

@@ -4,7 +4,7 @@ import type { Driver } from '../../src/reference/member/driver';
 import { MembershipOperations } from '../../src/reference/server/assembly/membershipOperations';
 import { parseCluster } from '../../src/reference/server/config/clusterConfig';
 import { sameAddress } from '../../src/reference/transport/peerEndpoint';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 

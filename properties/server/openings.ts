@@ -1,7 +1,7 @@
 /** Handling of the first frames of an HTTP/2 connection must not depend on how they are split. */
 import fc from 'fast-check';
 import { Http2Opening } from '../../src/reference/server/services/http2Opening';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck } from '../checks/check';
 
 const claim = {

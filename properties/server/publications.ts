@@ -4,7 +4,7 @@ import type { MemberRecord } from '../../src/reference/kv';
 import type { Driver } from '../../src/reference/member/driver';
 import { AttributesPublisher } from '../../src/reference/server/assembly/attributesPublisher';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

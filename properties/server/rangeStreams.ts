@@ -6,7 +6,7 @@ import type { KeyValue, RangeStreamResponse } from '../../src/api';
 import { toWire } from '../../src/etcd/client/wire';
 import { kvHandlers } from '../../src/reference/server/services/kvService';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { everything, putRequests } from '../kv/commands';

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import type { RangeCursor, RangeResult } from '../../src/reference/kv';
 import { RangeReads } from '../../src/reference/server/maintenance/rangeReads';
 import { TestRuntime } from '../../src/reference/server/testing/testRuntime';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { everything } from '../kv/commands';
 

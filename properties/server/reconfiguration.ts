@@ -10,7 +10,7 @@ import {
   removeRejection,
 } from '../../src/reference/server/assembly/membershipSafety';
 import { Quota, quotaBytes } from '../../src/reference/server/maintenance/quota';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

@@ -7,7 +7,7 @@ import { toGrpcStatus } from '../../src/reference/server/errors';
 import { NotServed } from '../../src/reference/member/notServed';
 import { leaseHandlers } from '../../src/reference/server/services/leaseService';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { contextOf } from './unaryCalls';

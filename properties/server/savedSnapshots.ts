@@ -6,7 +6,7 @@ import type { SnapshotResponse } from '../../src/api';
 import type { SnapshotFile } from '../../src/reference/server/services';
 import { maintenanceHandlers } from '../../src/reference/server/services/maintenanceService';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { settlePromises } from '../checks/settle';
 import { contextOf } from './unaryCalls';

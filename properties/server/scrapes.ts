@@ -6,7 +6,7 @@ import {
   MemberMetrics,
   type MetricsSource,
 } from '../../src/reference/server/metrics/memberMetrics';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck } from '../checks/check';
 
 const claim = {

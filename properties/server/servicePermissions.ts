@@ -6,7 +6,7 @@
 import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import fc from 'fast-check';
-import { assertSame, assertTrue } from '../../models/oracle/assertions';
+import { assertSame, assertTrue } from '../checks/assertions';
 import { WatchService as WatchDefinition, type LeaseTimeToLiveResponse } from '../../src/api';
 import { watchCreateRequest } from '../../src/etcd/client/watchStream';
 import { toWire } from '../../src/etcd/client/wire';

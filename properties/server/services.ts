@@ -18,7 +18,7 @@ import {
 } from '../../src/reference/kv';
 import { toGrpcStatus } from '../../src/reference/server/errors';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { hasOverlap } from '../../models/oracle/naiveModel';
 import { weighted } from '../arbitraries/lists';
 import { propertyCheck } from '../checks/check';

@@ -14,7 +14,7 @@ import { leaseHandlers } from '../../src/reference/server/services/leaseService'
 import { maintenanceHandlers } from '../../src/reference/server/services/maintenanceService';
 import { checkedRequests } from '../../src/reference/server/services/wireCheck';
 import { HeaderWriter } from '../../src/reference/server/services/wireWriter';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { settlePromises } from '../checks/settle';
 
 /** The client-side and server-side serializers of one RPC method. */

@@ -18,7 +18,7 @@ import type { ReadView } from '../../src/reference/server/services';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
 import { watchMethods, WatchService } from '../../src/reference/server/services/watchService';
 import { checkedRequests } from '../../src/reference/server/services/wireCheck';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { withStringKeys, pairOf } from '../kv/machineModel';
 import { watchActionLists, bufferLimits, type WatchAction } from '../kv/watchActions';
 import { SENDING_BYTES_MAX, WatchHarness } from '../kv/watchHarness';

@@ -10,7 +10,7 @@ import {
 } from '../../src/reference/server/maintenance/initialCorruptCheck';
 import { encodeHash, hashResponse } from '../../src/reference/server/maintenance/peerHash';
 import { closeAll, startMember } from '../../src/reference/transport/testing/tcpMember';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { asyncPropertyCheck, type ValueOf } from '../checks/check';
 import { machineOf, peerStates } from '../server/corruption';
 

@@ -11,7 +11,7 @@ import {
 } from '../../src/reference/server/assembly/joining';
 import { ConfigError, parseCluster } from '../../src/reference/server/config/clusterConfig';
 import { closeAll, startMember } from '../../src/reference/transport/testing/tcpMember';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { asyncPropertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

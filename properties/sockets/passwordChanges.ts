@@ -9,7 +9,7 @@ import { KvError } from '../../src/reference/kv';
 import { authHandlers } from '../../src/reference/server/services/authService';
 import { loginOf } from '../../src/reference/server/services/logins';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { asyncPropertyCheck } from '../checks/check';
 import { contextOf } from '../server/unaryCalls';
 

@@ -11,7 +11,7 @@ import { EtcdClient } from '../../src/etcd/client';
 import { startGrpcServer } from '../../src/reference/server/services';
 import { ChunkingProxy } from '../../src/reference/server/services/testing/chunkingProxy';
 import { SoloBackend } from '../../src/reference/server/services/testing/soloBackend';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { asyncPropertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

@@ -12,7 +12,7 @@ import { restoreMember } from '../../src/reference/server/assembly/restoring';
 import { Logger } from '../../src/reference/server/config/logger';
 import { SavedSnapshotWriter } from '../../src/reference/server/maintenance/savedSnapshot';
 import { MemberCluster } from '../../src/reference/server/testing/memberCluster';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { asyncPropertyCheck, type ValueOf } from '../checks/check';
 import { commands } from '../kv/commands';
 import { assertAuditPasses } from '../kv/stateAudit';

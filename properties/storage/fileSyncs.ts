@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import fc from 'fast-check';
-import { assertSame, assertTrue } from '../../models/oracle/assertions';
+import { assertSame, assertTrue } from '../checks/assertions';
 import type { Lmdb } from '../../src/reference/stateStore/loadLmdb';
 import { StateDirectory } from '../../src/reference/stateStore/stateDirectory';
 import type { SyncDone } from '../../src/reference/storage/disk';

@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import type { Entry } from '../../src/reference/raft/types';
 import { LogStore } from '../../src/reference/storage/logStore';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { diskSeeds, TestDisk } from './testDisk';

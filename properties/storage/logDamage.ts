@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { CorruptionError } from '../../src/reference/storage/errors';
 import { LogStore, type LogWork } from '../../src/reference/storage/logStore';
 import { RECORD_HEADER_BYTES } from '../../src/reference/storage/record';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { choice, listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import {

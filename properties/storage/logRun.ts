@@ -7,7 +7,7 @@ import { emptyConf } from '../../src/reference/raft';
 import type { ConfState, Entry, EntryType } from '../../src/reference/raft/types';
 import { StorageError } from '../../src/reference/storage/errors';
 import { LogStore, type LogWork } from '../../src/reference/storage/logStore';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import {
   contentOf,
   describeEntries,

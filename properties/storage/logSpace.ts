@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { Entry } from '../../src/reference/raft/types';
 import { emptyConf } from '../../src/reference/raft';
 import { LogStore } from '../../src/reference/storage/logStore';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { TestDisk } from './testDisk';
 

@@ -6,7 +6,7 @@
 import fc from 'fast-check';
 import { CorruptionError } from '../../src/reference/storage/errors';
 import { LogStore } from '../../src/reference/storage/logStore';
-import { assertTrue } from '../../models/oracle/assertions';
+import { assertTrue } from '../checks/assertions';
 import { choice, listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import {

@@ -8,7 +8,7 @@ import { emptyConf } from '../../src/reference/raft';
 import type { SnapshotMetadata } from '../../src/reference/raft/types';
 import { CorruptionError } from '../../src/reference/storage/errors';
 import { SnapshotStore, type SnapshotWriter } from '../../src/reference/storage/snapshotStore';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { choice, listOf, weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { diskSeeds, TestDisk } from './testDisk';

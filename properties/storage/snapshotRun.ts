@@ -5,7 +5,7 @@
 import fc from 'fast-check';
 import type { SnapshotMetadata } from '../../src/reference/raft/types';
 import { SnapshotStore, type SnapshotWriter } from '../../src/reference/storage/snapshotStore';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { weighted } from '../arbitraries/lists';
 import { TestDisk } from './testDisk';
 

@@ -10,7 +10,7 @@ import {
   encodeHello,
   rejectionOf,
 } from '../../src/reference/transport/handshake';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { propertyCheck, type ValueOf } from '../checks/check';
 
 const claim = {

@@ -12,7 +12,7 @@ import { TcpTransport } from '../../src/reference/transport/tcpTransport';
 import { MemoryNetwork } from '../../src/reference/transport/testing/memoryNetwork';
 import { chunk, entry, raft } from '../../src/reference/transport/testing/tcpMember';
 import type { PeerMessage } from '../../src/reference/transport/transport';
-import { assertTrue, assertSame } from '../../models/oracle/assertions';
+import { assertTrue, assertSame } from '../checks/assertions';
 import { weighted } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 import { settlePromises } from '../checks/settle';

@@ -1,6 +1,6 @@
 /** Peer messages must arrive unchanged, wherever the byte stream is split. */
 import fc from 'fast-check';
-import { assertSame } from '../../models/oracle/assertions';
+import { assertSame } from '../checks/assertions';
 import { concatBuffers, peerMessage } from '../storage/peerMessages';
 import { crc32 } from '../../src/reference/storage/crc32';
 import { decodePeerMessage, encodeFrame } from '../../src/reference/transport/codec';

@@ -2,10 +2,35 @@
 
 import fc from 'fast-check';
 
-import { isSmaller, planSizeOf, type Plan } from './plan';
+import { sum } from '../base/helpers/lists';
+import type { Plan } from './plan';
 import { PlanArbitrary } from './planArbitrary';
 import { perturbedPlans } from './perturbedPlans';
 import { rearrangedPlans, smallerPlans } from './smallerPlans';
+
+/** The quantities that shrinking reduces, most important first. */
+type PlanSize = readonly number[];
+
+function planSizeOf({ operations, faults, seed, jitterMs }: Plan): PlanSize {
+  const steps = [...operations, ...faults];
+  const held = steps.flatMap((step) => step.held);
+  return [
+    steps.length,
+    held.filter((ms) => ms > 0).length,
+    sum(operations.map(({ client }) => client)),
+    operations.filter(({ node }) => node !== undefined).length,
+    steps.filter(({ on }) => on !== undefined).length,
+    sum(held) + sum(faults.map((fault) => fault.for)) + held.length,
+    sum(steps.map(({ at, after = 0 }) => at + after)),
+    jitterMs,
+    seed,
+  ];
+}
+
+function isSmaller(left: PlanSize, right: PlanSize): boolean {
+  const index = left.findIndex((size, i) => size !== right[i]);
+  return index !== -1 && left[index]! < right[index]!;
+}
 
 const key = fc.constantFrom('x', 'y', 'z');
 const plans = new PlanArbitrary({

@@ -6,7 +6,6 @@
  * one operation leaves the others and their messages unchanged, so a plan can be shrunk step by
  * step. With one list of decisions for the whole run, each removal would shift all the rest.
  */
-import { sum } from '../base/helpers/lists';
 import type { ClusterEvent } from './clusterEvents';
 
 /** The value generated for an operation: a key, or a key and a value. */
@@ -90,28 +89,4 @@ export function calmPlan(plan: Plan): Plan {
 
 export function isCalm({ operations, faults }: Plan): boolean {
   return faults.length === 0 && operations.every(({ held }) => held.length === 0);
-}
-
-/** The quantities that shrinking reduces, most important first. */
-export type PlanSize = readonly number[];
-
-export function planSizeOf({ operations, faults, seed, jitterMs }: Plan): PlanSize {
-  const steps = [...operations, ...faults];
-  const held = steps.flatMap((step) => step.held);
-  return [
-    steps.length,
-    held.filter((ms) => ms > 0).length,
-    sum(operations.map(({ client }) => client)),
-    operations.filter(({ node }) => node !== undefined).length,
-    steps.filter(({ on }) => on !== undefined).length,
-    sum(held) + sum(faults.map((fault) => fault.for)) + held.length,
-    sum(steps.map(({ at, after = 0 }) => at + after)),
-    jitterMs,
-    seed,
-  ];
-}
-
-export function isSmaller(left: PlanSize, right: PlanSize): boolean {
-  const index = left.findIndex((size, i) => size !== right[i]);
-  return index !== -1 && left[index]! < right[index]!;
 }

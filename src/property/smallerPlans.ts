@@ -1,7 +1,7 @@
 /**
  * Shrink candidates for a failing plan, the most aggressive first.
  *
- * Invariant: each candidate is smaller by `planSizeOf`, so shrinking terminates. Each removes one
+ * Invariant: each candidate is smaller than its plan, so shrinking terminates. Each removes one
  * thing only: a run of operations, a fault, a delay or a time gap.
  */
 

@@ -9,7 +9,7 @@ import { makeTarget } from '../../../cluster/targets/makeTarget';
 import { offeredFlags, respelled } from '../../../plans/format/flags';
 import { readPlan } from '../../../plans/format/planFile';
 import type { Failure } from '../../../plans/execute/failure';
-import { executorOf, reference, run } from './testing';
+import { executorOf, reference, run } from './testing/runPlans';
 
 jest.setTimeout(600_000);
 

@@ -9,7 +9,7 @@ import type { Plan } from '../../../plans/format/plan';
 import { access } from '../../../plans/draw/requests';
 import type { Failure } from '../../../plans/execute/failure';
 import { runControls } from '../../../plans/search/controls';
-import { executorOf, plantedWith, reference, run, signal } from './testing';
+import { executorOf, plantedWith, reference, run, signal } from './testing/runPlans';
 
 jest.setTimeout(600_000);
 

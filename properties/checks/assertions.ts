@@ -1,5 +1,5 @@
 /** Assertions that work without Jest, since mutation testing runs properties in a worker. */
-import { canonicalJson } from './canonicalJson';
+import { canonicalJson } from '../../models/oracle/canonicalJson';
 
 export function assertTrue(condition: boolean, message: string): asserts condition {
   if (!condition) throw new Error(message);

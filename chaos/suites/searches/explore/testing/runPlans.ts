@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import type { MakeCluster } from '../../../stage';
-import { makeTarget } from '../../../cluster/targets/makeTarget';
-import { clusterWithDefect, type PlantedDefect } from '../../fixed/testing/plants';
-import type { Plan } from '../../../plans/format/plan';
-import { Executor } from '../../../plans/execute/executor';
+import type { MakeCluster } from '../../../../stage';
+import { makeTarget } from '../../../../cluster/targets/makeTarget';
+import { clusterWithDefect, type PlantedDefect } from '../../../fixed/testing/plants';
+import type { Plan } from '../../../../plans/format/plan';
+import { Executor } from '../../../../plans/execute/executor';
 
 const SCRATCH = mkdtempSync(join(tmpdir(), 'crucible-explore-'));
 afterAll(() => rmSync(SCRATCH, { recursive: true, force: true }));

@@ -7,8 +7,8 @@
  */
 
 import type { Operation } from '../../src/history';
-import type { Model } from '../model';
-import type { Partition } from './decider';
+import type { Model } from '../../models/model';
+import type { Partition } from '../../models/checker/decider';
 
 /** Returns a linearization of the partition, or undefined when there is none. */
 export function bruteForceSearch<State>(
