@@ -5,6 +5,7 @@
 import fc from 'fast-check';
 
 import { diagnose, overallVerdict } from '../../reports';
+import { sampled } from '../setup/sample';
 import { injections, measureAccuracy, trials, measureLossClaims } from './accuracy';
 import { harmlessHabits } from './habits';
 import { recordedRuns, resultsOf } from './recordedRuns';
@@ -20,16 +21,19 @@ it('the injected defects cover at least 20 kinds of findings', () => {
   expect(new Set(injections.map(({ kind }) => kind)).size).toBeGreaterThanOrEqual(20);
 });
 
-it.each(injections)('the diagnosis reports only the finding "$kind" when $name', (injection) => {
-  // The seed is fixed, because a few random examples are expected to be misdiagnosed.
-  for (const { run } of fc.sample(trials(1, [injection]), { numRuns: 2, seed: 1 })) {
-    const findings = diagnose({ properties: resultsOf(run) });
-    expect(findings.map(({ finding }) => finding.kind)).toEqual([injection.kind]);
-  }
-});
+sampled(8).each(injections)(
+  'the diagnosis reports only the finding "$kind" when $name',
+  (injection) => {
+    // The seed is fixed, because a few random examples are expected to be misdiagnosed.
+    for (const { run } of fc.sample(trials(1, [injection]), { numRuns: 2, seed: 1 })) {
+      const findings = diagnose({ properties: resultsOf(run) });
+      expect(findings.map(({ finding }) => finding.kind)).toEqual([injection.kind]);
+    }
+  },
+);
 
 // At the measured miss rates, `missesMax` is exceeded by chance in under 1 of 100,000 runs.
-it.each([
+sampled(1).each([
   { defects: 1, count: 100, missesMax: 5 },
   { defects: 2, count: 40, missesMax: 8 },
 ])(

@@ -1,9 +1,10 @@
 import { linearizable } from '../../src/property';
 import { propertyFailureOf } from '../../src/property/testing';
+import { sampled } from '../setup/sample';
 import { classicBugs } from './classics';
 import { chain, raftTest } from './protocols';
 
-it.each(classicBugs)('finds and shrinks a bug in $store: $bug', async ({ test }) => {
+sampled(5).each(classicBugs)('finds and shrinks a bug in $store: $bug', async ({ test }) => {
   const { message, plan } = await propertyFailureOf(test(true, { seed: 1 }));
   expect(message).not.toMatch(/\(\d+ steps\)/);
   expect(plan.operations.length).toBeLessThanOrEqual(5);

@@ -7,6 +7,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
+import { beyondSample } from '../../properties/setup/sample';
 import { parseKnownFailures, type RunReport } from '../../reports';
 import { exitCodes } from '../base/runtime/command/exitCodes';
 
@@ -56,24 +57,28 @@ function verify(seed: string, bugs: readonly string[], ...more: readonly string[
   return { status, open: open.map(({ finding, reason }) => finding?.signature ?? reason) };
 }
 
-it('verify --known accepts a crash listed in known.yaml under any seed, but no other crash', () => {
-  expect(verify('1', [OLD_BUG], '--update-known')).toEqual({ status: exitCodes.ok, open: [] });
-  const text = readFileSync(join(DIRECTORY, 'known.yaml'), 'utf8');
-  expect(parseKnownFailures(text)).toMatchObject([
-    {
-      finding: expect.stringMatching(/^crash:main.grant@/) as string,
-      reason: 'A member crashed in main.grant',
-    },
-  ]);
-  expect(verify('2', [OLD_BUG])).toEqual({ status: exitCodes.ok, open: [] });
-  // The new crash is found first and takes over the old crash's check id, but must still fail.
-  expect(verify('3', [OLD_BUG, NEW_BUG])).toEqual({
-    status: exitCodes.violated,
-    open: [
-      // The new crash comes at every compaction, so the check of compactions has no evidence.
-      'not enough evidence: no keys after compactions ' +
-        '(request sequences ended early because requests-alive failed)',
-      expect.stringMatching(/^crash:main.compact@/),
-    ],
-  });
-}, 600_000);
+beyondSample(it)(
+  'verify --known accepts a crash listed in known.yaml under any seed, but no other crash',
+  () => {
+    expect(verify('1', [OLD_BUG], '--update-known')).toEqual({ status: exitCodes.ok, open: [] });
+    const text = readFileSync(join(DIRECTORY, 'known.yaml'), 'utf8');
+    expect(parseKnownFailures(text)).toMatchObject([
+      {
+        finding: expect.stringMatching(/^crash:main.grant@/) as string,
+        reason: 'A member crashed in main.grant',
+      },
+    ]);
+    expect(verify('2', [OLD_BUG])).toEqual({ status: exitCodes.ok, open: [] });
+    // The new crash is found first and takes over the old crash's check id, but must still fail.
+    expect(verify('3', [OLD_BUG, NEW_BUG])).toEqual({
+      status: exitCodes.violated,
+      open: [
+        // The new crash comes at every compaction, so the check of compactions has no evidence.
+        'not enough evidence: no keys after compactions ' +
+          '(request sequences ended early because requests-alive failed)',
+        expect.stringMatching(/^crash:main.compact@/),
+      ],
+    });
+  },
+  600_000,
+);

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import type { Step } from '../../chaos/plans/format/plan';
 import { planText } from '../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
-import { sampled } from '../../properties/setup/sample';
+import { beyondSample } from '../../properties/setup/sample';
 import { op } from '../history';
 
 const MAIN = join(__dirname, '../../dist/src/cli/main.js');
@@ -68,7 +68,7 @@ const pairs = [equalSymptoms, otherSymptoms].flatMap((all) =>
   process.env['PAIRS'] === 'all' ? all : all.slice(0, 1),
 );
 
-sampled(1, it.concurrent).each(pairs)(
+beyondSample(it.concurrent.each(pairs))(
   'a job that accepts %s fails for %s',
   async (accepted, added) => {
     const cwd = mkdtempSync(join(SCRATCH, 'pair-'));

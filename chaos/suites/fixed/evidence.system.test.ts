@@ -66,7 +66,7 @@ const uselessStores: readonly (readonly [string, (request: number) => ResponseMo
 ];
 
 describe.each(uselessStores)('against a store that %s', (_, responseMode) => {
-  sampled(10).each(situations.map((situation) => [situation.name, situation] as const))(
+  sampled(5).each(situations.map((situation) => [situation.name, situation] as const))(
     'the built-in test %s terminates and does not pass',
     async (__, situation) => {
       const verdict = await verdictOf(situation, responseMode);

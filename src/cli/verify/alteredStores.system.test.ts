@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { planText } from '../../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
 import { clusterFileOf } from '../../../chaos/testing/alteredStores/clusterFile';
-import { sampled } from '../../../properties/setup/sample';
+import { sampled, beyondSample } from '../../../properties/setup/sample';
 import type { ApiTable, RunReport } from '../../../reports';
 import { op } from '../../history';
 
@@ -51,7 +51,7 @@ sampled(1, describe).each([
     );
   });
 
-  it.concurrent('gets a plan and a script that show a defect', async () => {
+  beyondSample(it.concurrent)('gets a plan and a script that show a defect', async () => {
     const { cwd, run, report } = commandsIn();
     const steps = [op.put('a', '1'), op.range('a', { revision: 2 })];
     writeFileSync(join(cwd, 'plan.json'), planText({ cluster: { members: 1 }, steps }));
@@ -63,19 +63,22 @@ sampled(1, describe).each([
   });
 });
 
-it.concurrent('validate accepts the rows of --known, and ends with the new ones', async () => {
-  const { run } = commandsIn();
-  const validate = 'validate --profile kubernetes --known known.yaml';
-  const first = await run(`${validate} --update-known --json`, DROPS_COUNT);
-  const { findings } = JSON.parse(first.stdout) as ApiTable;
-  expect(first.code).toBe(0);
-  expect(findings.filter(({ known }) => known)).toEqual(
-    findings.filter(({ result }) => result === 'wrong'),
-  );
-  expect(findings.some(({ known }) => known)).toBe(true);
-  const second = await run(validate, `${DROPS_COUNT},KV.Range ignores RangeRequest.revision`);
-  expect(second.code).toBe(1);
-  const ending = second.stdout.slice(second.stdout.lastIndexOf('  works '));
-  expect(ending).toContain('get: a past revision');
-  expect(ending).toMatch(/against\s+the\s+stored\s+record/);
-});
+beyondSample(it.concurrent)(
+  'validate accepts the rows of --known, and ends with the new ones',
+  async () => {
+    const { run } = commandsIn();
+    const validate = 'validate --profile kubernetes --known known.yaml';
+    const first = await run(`${validate} --update-known --json`, DROPS_COUNT);
+    const { findings } = JSON.parse(first.stdout) as ApiTable;
+    expect(first.code).toBe(0);
+    expect(findings.filter(({ known }) => known)).toEqual(
+      findings.filter(({ result }) => result === 'wrong'),
+    );
+    expect(findings.some(({ known }) => known)).toBe(true);
+    const second = await run(validate, `${DROPS_COUNT},KV.Range ignores RangeRequest.revision`);
+    expect(second.code).toBe(1);
+    const ending = second.stdout.slice(second.stdout.lastIndexOf('  works '));
+    expect(ending).toContain('get: a past revision');
+    expect(ending).toMatch(/against\s+the\s+stored\s+record/);
+  },
+);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 
 import { planText } from '../../../chaos/plans/format/planFile';
 import { programEnvironment } from '../../../chaos/cluster/targets/processes/programEnvironment';
+import { beyondSample } from '../../../properties/setup/sample';
 
 const MAIN = join(__dirname, '../../../dist/src/cli/main.js');
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-binary-'));
@@ -60,6 +61,11 @@ it('a refusal is reported to a job that awaits a result', () => {
   expect(summary).toContain('is not an etcd server');
 });
 
-it("a store that takes etcd's flags is tested, although it prints no etcd version", () => {
-  expect(crucible('chaos explore --plan plan.json --target etcd:./fork --out runs').status).toBe(0);
-}, 600_000);
+beyondSample(it)(
+  "a store that takes etcd's flags is tested, although it prints no etcd version",
+  () => {
+    const { status } = crucible('chaos explore --plan plan.json --target etcd:./fork --out runs');
+    expect(status).toBe(0);
+  },
+  600_000,
+);

@@ -89,7 +89,7 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-sampled(2, describe).each(Object.entries(expectedChecks))(
+sampled(1, describe).each(Object.entries(expectedChecks))(
   'a store with the defect: %s',
   (defect, rows) => {
     it.each(Object.entries(rows))(

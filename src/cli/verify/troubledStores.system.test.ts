@@ -68,13 +68,16 @@ describe('validate', () => {
 describe('verify', () => {
   type Result = RunReport & { causes: readonly { signature: string; places: string[] }[] };
 
-  it.concurrent('reports a survived panic once, whichever parts meet it', async () => {
-    const words = '--only api,requests --request-seconds 1 --seed 1 --out panics'.split(' ');
-    const { causes, properties } = await crucible<Result>('verify', 'panics', words);
-    expect(causes).toMatchObject([{ finding: { formerSignature: 'crash:store.rs:42' } }]);
-    expect(causes[0]!.places.toSorted()).toEqual(['api', 'requests']);
-    expect(properties.find(({ id }) => id === 'requests-alive')!.verdict).toBe('fail');
-  });
+  beyondSample(it.concurrent)(
+    'reports a survived panic once, whichever parts meet it',
+    async () => {
+      const words = '--only api,requests --request-seconds 1 --seed 1 --out panics'.split(' ');
+      const { causes, properties } = await crucible<Result>('verify', 'panics', words);
+      expect(causes).toMatchObject([{ finding: { formerSignature: 'crash:store.rs:42' } }]);
+      expect(causes[0]!.places.toSorted()).toEqual(['api', 'requests']);
+      expect(properties.find(({ id }) => id === 'requests-alive')!.verdict).toBe('fail');
+    },
+  );
 
   beyondSample(it.concurrent)(
     'restarts a member whose writes freeze, and the workload goes on',

@@ -96,7 +96,7 @@ describeWithGo('a Go node', (scratch) => {
     expect(marks['n0 leads']).toBeGreaterThan(0);
   });
 
-  it('elects a leader although all its timeouts are equal', async () => {
+  beyondSample(it)('elects a leader although all its timeouts are equal', async () => {
     expect((await check('equal timeouts', { numRuns: 40 })).runs).toBe(40);
   });
 
@@ -149,7 +149,7 @@ describeWithGo('a Go node', (scratch) => {
     expect((await check(mode, { ...options, checks })).runs).toBe(1);
   });
 
-  sampled(2).each([
+  sampled(1).each([
     ['no file sync', /^not linearizable/],
     ['no directory sync', /^not linearizable/],
     ['in place', /^not linearizable.*lost: .*append data/s],
