@@ -35,7 +35,7 @@ jobs:
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
       - run: npm ci && npm test && npm run test:slow
         # Use new seeds instead of the fixed one of every commit. A failure prints its seed.
-        env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1', SEARCHES: all, PAIRS: all }
+        env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1', CASES: all, SEARCHES: all, PAIRS: all }
   audit:
     runs-on: ubuntu-latest
     timeout-minutes: 10

@@ -3,7 +3,7 @@
  * find each within its seeds and give an actionable report. Benign changes are the controls: they
  * change behaviour without breaking it, so reporting one is a false alarm.
  *
- * By default this tests one or two mutants per class, and one that is known to go undetected.
+ * CASES=all tests one or two mutants per class, and one that is known to go undetected.
  * MUTANTS=all tests every mutant, with its saved plans and from seed 1, like `crucible mutants`.
  */
 import { beyondSample, sampled } from '../setup/sample';

@@ -1,6 +1,6 @@
 /**
  * Plants pairs of defects in real members. The first is accepted, and the job must then pass with
- * that one and fail with both. `PAIRS=all` runs every pair, and not only the first of each kind.
+ * that one and fail with both. `CASES=all` runs the first pair of each kind, and `PAIRS=all` all.
  */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

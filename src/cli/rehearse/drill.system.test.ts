@@ -1,4 +1,4 @@
-/** Runs drills on a real etcd. `MUTANTS=all` plants a failure in every step, not only in three. */
+/** Runs drills on a real etcd. `MUTANTS=all` plants a failure in every step, not only in some. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
