@@ -130,6 +130,14 @@ export interface BuildRuns {
   readonly other: Tally;
 }
 
+/** A cause that the check has established by itself. It does not change the finding's signature. */
+export interface Explanation {
+  /** The upstream issue that describes the cause. */
+  readonly issueUrl: string;
+  readonly remedy: string;
+  readonly remedyUrl: string;
+}
+
 export interface FindingDetails {
   /** One sentence that says what the check observed, as evidence for the finding. */
   readonly observed: string;
@@ -142,6 +150,7 @@ export interface FindingDetails {
   readonly expected?: string;
   readonly actual?: string;
   readonly crash?: Crash;
+  readonly explanation?: Explanation;
   /** Stable tags, such as request options, that tell apart defects found by the same check. */
   readonly traits?: readonly string[];
   /** What `controls` showed or, without them, what the steps of the test suggest. */

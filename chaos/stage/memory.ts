@@ -8,8 +8,11 @@ import {
   type EntryWindow,
 } from '../../models/memory';
 import { failed, passed, skipped, type CheckResult, type Series } from '../../reports';
+import { isEtcd } from '../../reports/defects/upstream';
 import { MIB } from '../../src/base/helpers/sizes';
+import { wholeLog } from '../cluster/targets/logs/logFiles';
 import { checkMemberMemory } from './checks/memory';
+import { loggedLimits } from './gauges/logWindow';
 import { samplesIn } from './gauges/memorySampler';
 import type { Session } from './session';
 import type { Writer } from './writer';
@@ -42,8 +45,10 @@ export async function inMemoryLogOf(
   name: string,
   snapshotCount?: number,
 ): Promise<EntryWindow | undefined> {
-  if (cluster.description.target !== 'etcd') return undefined;
-  return etcdWindow((await cluster.status(name, 10_000)).version, snapshotCount);
+  if (isEtcd({ name: cluster.description.target }) !== 'yes') return undefined;
+  const { version } = await cluster.status(name, 10_000);
+  const logged = loggedLimits(wholeLog(cluster.log(name)));
+  return etcdWindow(version, logged.snapshotCount ?? snapshotCount, logged.catchUpEntries);
 }
 
 /** Checks each member's memory growth over the writes so far. */

@@ -18,13 +18,17 @@ const SNAPSHOT_COUNT_DEFAULT = 100_000;
 /** Since 3.6, etcd compacts the in-memory log after this many entries. */
 const COMPACTION_INTERVAL = 100;
 
-/** Returns how many log entries an etcd version keeps in memory with this snapshot count. */
-export function etcdWindow(version: string, snapshotCount = SNAPSHOT_COUNT_DEFAULT): EntryWindow {
+/** Returns how many log entries an etcd version keeps in memory with these settings. */
+export function etcdWindow(
+  version: string,
+  snapshotCount = SNAPSHOT_COUNT_DEFAULT,
+  catchUpEntries = CATCH_UP_ENTRIES,
+): EntryWindow {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   const compactsOften = major > 3 || (major === 3 && minor >= 6);
   return {
-    least: CATCH_UP_ENTRIES,
-    most: CATCH_UP_ENTRIES + (compactsOften ? COMPACTION_INTERVAL : snapshotCount),
+    least: catchUpEntries,
+    most: catchUpEntries + (compactsOften ? COMPACTION_INTERVAL : snapshotCount),
   };
 }
 
@@ -52,5 +56,7 @@ export interface WrittenEntries {
 export function isExplainedByWindow({ most }: EntryWindow, written: WrittenEntries): boolean {
   const { entries, entryBytes, peakBytes } = written;
   const windowBytes = Math.min(entries, most) * entryBytes;
-  return peakBytes <= BASE_BYTES + windowBytes * MEMORY_PER_BYTE_FULL * TOLERANCE_FACTOR;
+  const costBytes = windowBytes * MEMORY_PER_BYTE_FULL * TOLERANCE_FACTOR;
+  // The member must be large enough to hold the log, and the log must be the greater part of it.
+  return peakBytes >= windowBytes && peakBytes <= costBytes + Math.min(BASE_BYTES, costBytes);
 }

@@ -11,3 +11,4 @@ export { etcdWindow, fullWindowBytes, isExplainedByWindow, MEMORY_PER_BYTE } fro
 export type { EntryWindow } from './entryWindow';
 export type { MemoryCriterion, MemoryJudgement, MemorySample } from './boundedMemory';
 export { estimateSlope, median, quantile, theilSen } from './robustSlope';
+export type { WrittenEntries } from './entryWindow';

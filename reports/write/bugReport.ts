@@ -55,7 +55,7 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
     ? `etcd documents this under [${guarantee.title}](${guarantee.url}).`
     : "We know of no guarantee in etcd's documentation that covers this.";
   const details = findingDetails(cause).filter(([label]) =>
-    ['effect', 'trigger', 'where', 'upstream'].includes(label),
+    ['effect', 'trigger', 'where', 'upstream', 'issue'].includes(label),
   );
   const blocks = [
     vulnerability && `> **PRIVATE. Do not publish.** ${describeVulnerability(vulnerability)}`,

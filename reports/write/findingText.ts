@@ -81,12 +81,21 @@ export type Detail = readonly [
     | 'where'
     | 'trigger'
     | 'upstream'
+    | 'issue'
+    | 'remedy'
     | 'security'
     | 'known'
     | 'absorbed'
     | 'baseline',
   text: string,
 ];
+
+/** Returns the links of a finding whose check has established the cause. */
+export function explanationDetails({ finding }: RootCause): Readonly<Record<string, string>> {
+  if (finding.explanation === undefined) return {};
+  const { issueUrl, remedy, remedyUrl } = finding.explanation;
+  return { issue: issueUrl, remedy: `${remedy} (${remedyUrl})` };
+}
 
 export function findingDetails(cause: RootCause): readonly Detail[] {
   const {
@@ -104,6 +113,7 @@ export function findingDetails(cause: RootCause): readonly Detail[] {
     where: describeOccurrence(cause),
     trigger: cause.triggerText,
     upstream: upstream && `${upstream.id}, ${upstreamDetails(upstream)}`,
+    ...explanationDetails(cause),
     security: vulnerability && describeVulnerability(vulnerability),
     known: known ?? expiry,
     absorbed: describeAbsorbed(cause.properties),

@@ -20,7 +20,14 @@ import {
 } from './terminal';
 import { changeLines } from './changeLists';
 import { diagnose, type RootCause } from '../verdict/diagnose';
-import { causeTitle, findingDetails, upgradeLines, verdictSummary, scripted } from './findingText';
+import {
+  causeTitle,
+  explanationDetails,
+  findingDetails,
+  upgradeLines,
+  verdictSummary,
+  scripted,
+} from './findingText';
 import { operationsOf, reasonsOf } from '../verdict/overview';
 
 export interface ScreenOptions extends TerminalOptions {
@@ -137,7 +144,12 @@ function findingList(causes: readonly RootCause[], screen: Screen): readonly str
   return [
     ...listed
       .slice(0, LISTED_FINDINGS_MAX)
-      .flatMap((cause) => headlineLines(cause, causes.indexOf(cause), screen)),
+      .flatMap((cause) => [
+        ...headlineLines(cause, causes.indexOf(cause), screen),
+        ...Object.entries(explanationDetails(cause)).flatMap(([label, text]) =>
+          labelled(`   ${label}`, text, screen.columns),
+        ),
+      ]),
     ...more(listed.length - LISTED_FINDINGS_MAX, 'finding'),
     ...(small.length > 1 ? labelled('   API', shared, screen.columns) : []),
   ];

@@ -1,5 +1,10 @@
 import { etcdWindow, type MemorySample } from '../../../models/memory';
-import { checkMemberMemory, type MemberMemoryGrowth } from './memory';
+import { checkMemberMemory, logCause, type MemberMemoryGrowth } from './memory';
+import { diagnose } from '../../../reports';
+import { lossyStoreFailures, reportWith } from '../../../reports/verdict/testing';
+import { findingMarkup } from '../../../reports/write/html/findingDetails';
+import { renderDiagnosis } from '../../../reports/write/screen';
+import { loggedLimits } from '../gauges/logWindow';
 import { MIB } from '../../../src/base/helpers/sizes';
 
 const ENTRY_BYTES = 128 * 1024;
@@ -55,4 +60,48 @@ test('the memory check is inconclusive while memory grows but may still stay bel
   expect(reason).toMatch(/^memory still grew after 384 MiB, but may stay below the cap: /);
   expect(checkCurve(1_280, 1.5, 300).verdict).toBe('ok');
   expect(checkCurve(1_280, 1.5, Infinity).verdict).toBe('fail');
+});
+
+describe("the finding about etcd's Raft log", () => {
+  const window = etcdWindow('3.7.5');
+  const result = checkCurve(384, 1.86, Infinity, { window });
+
+  it('has the figure and the cause in its title, but not in its names', () => {
+    const other = { ...checkCurve(512, 1.9, Infinity, { window }), id: 'bounded-memory-m2' };
+    const title =
+      "A member used 756 MiB after 384 MiB of writes, because etcd's Raft log is " +
+      'bounded in entries, not bytes';
+    expect(diagnose(reportWith(result, other))).toMatchObject([
+      { title, key: 'memory', signature: 'memory' },
+    ]);
+  });
+
+  it('links to the issue and the remedy, even in a list of findings', () => {
+    const { issueUrl, remedyUrl } = result.finding!.explanation!;
+    const screen = renderDiagnosis(reportWith(result, ...lossyStoreFailures), { colours: false });
+    const { markup } = findingMarkup(diagnose(reportWith(result))[0]!);
+    for (const url of [issueUrl, remedyUrl]) {
+      expect(screen).toContain(url);
+      expect(markup).toContain(`href="${url}"`);
+    }
+  });
+
+  it.each([
+    ['the store is not etcd', undefined, 3_072, 756],
+    ['the member is far larger than its log', window, 3_072, 2_000],
+    ['the member is too small to hold that log', window, 3_072, 300],
+    ['hardly anything was written', window, 10, 90],
+    ['etcd keeps few entries', etcdWindow('3.7.5', 100, 100), 3_072, 756],
+  ])('is not given if %s', (_, known, entries, peakMiB) => {
+    expect(
+      logCause(known, { entries, entryBytes: ENTRY_BYTES, peakBytes: peakMiB * MIB }),
+    ).toBeUndefined();
+  });
+
+  it('uses the limits that etcd has logged', () => {
+    const line = '{"snapshot-count":200,"snapshot-catchup-entries":100}';
+    expect(loggedLimits(line)).toEqual({ snapshotCount: 200, catchUpEntries: 100 });
+    expect(loggedLimits('I | etcdserver: snapshot count = 200')).toEqual({ snapshotCount: 200 });
+    expect(loggedLimits(undefined)).toEqual({});
+  });
 });

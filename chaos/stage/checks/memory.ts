@@ -4,7 +4,7 @@
  * Growth alone is not a failure, since a cache grows too. A member fails if it exceeds the cap, or
  * if the cause of the growth is known: etcd keeps a fixed number of log entries in memory.
  */
-import { defineCheck, findingKinds, findingOf } from '../../../models';
+import { defineCheck, findingKinds, findingOf, type Finding } from '../../../models';
 import {
   fullWindowBytes,
   isExplainedByWindow,
@@ -15,6 +15,7 @@ import {
   type MemoryCriterion,
   type MemoryJudgement,
   type MemorySample,
+  type WrittenEntries,
 } from '../../../models/memory';
 import {
   failed,
@@ -43,6 +44,30 @@ export interface MemoryGrowth extends Pick<MemoryCriterion, 'budgetBytes' | 'war
 
 interface GrowthVerdict extends Pick<MemoryJudgement, 'verdict' | 'samples'> {
   readonly reason: string;
+  readonly cause?: LogCause;
+}
+
+export type LogCause = Required<Pick<Finding, 'title' | 'explanation'>>;
+
+/** Names etcd's Raft log as the cause of a member's memory, if the log accounts for that amount. */
+export function logCause(
+  window: EntryWindow | undefined,
+  written: WrittenEntries,
+): LogCause | undefined {
+  if (window === undefined || !isExplainedByWindow(window, written)) return undefined;
+  const { peakBytes, entries, entryBytes } = written;
+  return {
+    title:
+      `A member used ${formatMib(peakBytes)} after ${formatMib(entries * entryBytes)} of writes, ` +
+      "because etcd's Raft log is bounded in entries, not bytes",
+    explanation: {
+      issueUrl: 'https://github.com/etcd-io/etcd/issues/12548',
+      remedy:
+        'Write smaller values, or keep fewer entries with the flags in ' +
+        'docs/operate/health.md#get-the-memory-back',
+      remedyUrl: 'https://github.com/etcd-io/etcd/pull/15033',
+    },
+  };
 }
 
 export function checkGrowth(growth: MemoryGrowth): GrowthVerdict {
@@ -56,16 +81,14 @@ export function checkGrowth(growth: MemoryGrowth): GrowthVerdict {
   const { verdict, samples, capStatus, because } = result;
   if (verdict !== 'fail') return { verdict, samples, reason: because };
   const entries = Math.round(writtenBytes / entryBytes);
-  const isDueToRetainedLog =
-    window !== undefined &&
-    !fitsUnderCap &&
-    isExplainedByWindow(window, { entries, entryBytes, peakBytes });
-  if (isDueToRetainedLog) {
+  const cause = logCause(window, { entries, entryBytes, peakBytes });
+  if (window && cause && !fitsUnderCap) {
     const cost = `${formatMib(peakBytes)} after ${groupDigits(entries)} of ${kib(entryBytes)}`;
     const full = `about ${formatMib(fullWindowBytes(window, entryBytes))} once the log is full`;
     return {
       verdict,
       samples,
+      cause,
       reason: `${describeLogWindow(window)}: ${cost}, ${full}; ${because}`,
     };
   }
@@ -79,7 +102,7 @@ function kib(bytes: number): string {
 }
 
 /** Describes how many log entries a member keeps in memory, as a phrase to put after its name. */
-export function describeLogWindow({ least, most }: EntryWindow): string {
+function describeLogWindow({ least, most }: EntryWindow): string {
   const range = `${groupDigits(least)} to ${groupDigits(most)}`;
   return `keeps the newest ${range} entries in memory, whatever their size`;
 }
@@ -97,7 +120,7 @@ export function checkMemberMemory(member: MemberMemoryGrowth): CheckResult {
     evidence: { samples: 1, 'MiB written': 1 },
   });
   if (curve.length === 0) return skipped(check, MEMORY_UNMEASURABLE_REASON);
-  const { verdict, samples, reason } = checkGrowth(member);
+  const { verdict, samples, reason, cause } = checkGrowth(member);
   const counts = {
     'MiB written': Math.round(curve.at(-1)!.writtenBytes / MIB),
     samples,
@@ -105,7 +128,8 @@ export function checkMemberMemory(member: MemberMemoryGrowth): CheckResult {
   };
   if (verdict === 'ok') return passed(check, { counts });
   if (verdict === 'unknown') return inconclusive(check, { counts }, reason);
-  return failed(check, { counts }, findingOf(check, { observed: reason }), curveLines(curve));
+  const finding = findingOf(check, { observed: reason, ...cause });
+  return failed(check, { counts }, finding, curveLines(curve));
 }
 
 function curveLines(curve: readonly MemorySample[]): Counterexample {

@@ -18,6 +18,7 @@ const RESTART_LINE = /restarting member|"msg":"restarting local member"/;
 /** etcd discards excess entries every 100 entries, and logs that only at debug level. */
 const COMPACTION_INTERVAL = 101;
 const CATCH_UP_ENTRIES = /"snapshot-catchup-entries":(\d+)/;
+const SNAPSHOT_COUNT = /(?:"snapshot-count":|snapshot count = )(\d+)/;
 /** etcd skips log compaction for 30 s after it has sent a snapshot. */
 const SKIPS_COMPACTION = /"msg":"skip compaction since there is an inflight snapshot"/;
 const ETCD36_OR_LATER = /"etcd-version":"(?:3\.(?:[6-9]|\d\d)|[4-9]|\d\d)/;
@@ -42,6 +43,15 @@ export async function compactedIndex(
   if (retainedCount === undefined) return undefined;
   const { raftIndex } = await cluster.status(name);
   return Math.max(0, Number(raftIndex) - retainedCount - COMPACTION_INTERVAL);
+}
+
+/** Returns the limits of the Raft log that etcd has logged at its start. */
+export function loggedLimits(
+  log = '',
+): Record<'snapshotCount' | 'catchUpEntries', number | undefined> {
+  const valueOf = (pattern: RegExp): number | undefined =>
+    Number(pattern.exec(log)?.[1]) || undefined;
+  return { snapshotCount: valueOf(SNAPSHOT_COUNT), catchUpEntries: valueOf(CATCH_UP_ENTRIES) };
 }
 
 /** Returns how many entries etcd 3.6+ retains; undefined once it restarts or sends a snapshot. */

@@ -13,14 +13,24 @@ export function copyable(text: string, description: string): Markup {
   </div>`;
 }
 
+/** The address comes from a stored result, which must not be able to run a script. */
+function link(href: string): Content {
+  return href.startsWith('https://') ? tag('a', href, { href }) : href;
+}
+
 /** Renders a finding as HTML: its details, then `rows` by label, then the next steps. */
 export function findingMarkup(cause: RootCause, rows?: Readonly<Record<string, Content>>): Markup {
   const { again, knownYaml, upstream, vulnerability } = cause;
   const details: Record<string, Content> = Object.fromEntries(findingDetails(cause));
   const [issue, href] = [tag('a', upstream?.id, { href: upstream?.url }), vulnerability?.policyUrl];
+  const { explanation } = cause.finding;
   const all = Object.entries({
     ...details,
     ...(upstream?.url && { upstream: html`${issue}, ${upstreamDetails(upstream)}` }),
+    ...(explanation && {
+      issue: link(explanation.issueUrl),
+      remedy: html`${explanation.remedy} (${link(explanation.remedyUrl)})`,
+    }),
     ...(href && { security: tag('a', details['security'], { href }) }),
     ...rows,
     reproduce: again && copyable(pastable(again), 'the command'),

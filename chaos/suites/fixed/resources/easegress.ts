@@ -126,7 +126,12 @@ function checkMemory(
   if (growth.verdict === 'ok') return passed(check, { counts });
   const sizes = `predicted at most ${formatMib(predicted)}, measured ${formatMib(peakBytes)}`;
   const observed = `${growth.reason}; ${sizes}`;
-  return decided(check, { counts }, growth.verdict === 'fail' && { observed }, observed);
+  return decided(
+    check,
+    { counts },
+    growth.verdict === 'fail' && { observed, ...growth.cause },
+    observed,
+  );
 }
 
 async function readBack({ client }: Stage, variant: Variant, tick: number): Promise<CheckResult> {

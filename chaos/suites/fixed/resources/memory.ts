@@ -5,7 +5,7 @@
 import { defineCheck, findingKinds, findingOf } from '../../../../models';
 import { judgeEntrySize, formatMib, type MemorySample } from '../../../../models/memory';
 import { failed, inconclusive, passed, skipped } from '../../../../reports';
-import { describeLogWindow, MEMORY_UNMEASURABLE_REASON } from '../../../stage/checks/memory';
+import { logCause, MEMORY_UNMEASURABLE_REASON } from '../../../stage/checks/memory';
 import type { Stage } from '../../../stage';
 import { inMemoryLogOf } from '../../../stage/memory';
 import { scenarioOf, type LongTest, type Scenario } from '../../harness/scenario';
@@ -43,6 +43,7 @@ const sizeTest: LongTest = {
     const window = await inMemoryLogOf(stage, stage.names[0]!, SNAPSHOT_COUNT);
     const large = await measureMemoryCurve(stage, bytes, MIB);
     if (large.length === 0) return [skipped(entrySizeCheck, MEMORY_UNMEASURABLE_REASON)];
+    const peakBytes = stage.writer.peakBytes(stage.names[0]!);
     await stage.close();
     const small = await measureMemoryCurve(await startCluster('memory-small'), bytes, 4 * 1024);
     const ratioMax = stage.isReference ? ratioLimits.reference : ratioLimits.other;
@@ -50,8 +51,9 @@ const sizeTest: LongTest = {
     const evidence = { counts: { 'MiB each': bytes / MIB } };
     if (verdict === 'ok') return [{ ...passed(entrySizeCheck, evidence), reason: because }];
     if (verdict === 'unknown') return [inconclusive(entrySizeCheck, evidence, because)];
-    const observed = window === undefined ? because : `${describeLogWindow(window)}; ${because}`;
-    return [failed(entrySizeCheck, evidence, findingOf(entrySizeCheck, { observed }))];
+    const cause = logCause(window, { entries: bytes / MIB, entryBytes: MIB, peakBytes });
+    const finding = findingOf(entrySizeCheck, { observed: because, ...cause });
+    return [failed(entrySizeCheck, evidence, finding)];
   },
 };
 
