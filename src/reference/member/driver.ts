@@ -156,6 +156,7 @@ export class Driver {
     this.receiver = new SnapshotReceiver(snapshots, {
       send: (ack) => transport.send(ack.to, ack),
       prepare: (snapshot, done) => this.installer.prepare(snapshot, done),
+      transfer: this.hooks.transfer,
       deliver: step,
       discard: (snapshot) => this.installer.discard(snapshot),
       core: this.node,

@@ -22,6 +22,8 @@ export interface DriverParts {
 export interface DriverHooks {
   /** Called after an entry is applied, before its response is sent. Only commands have outcomes. */
   readonly applied?: (entry: Entry, outcome: Applied | undefined) => void;
+  /** Called when the first and the last chunk of a snapshot from the leader arrive. */
+  readonly transfer?: (phase: 'receiving' | 'received', index: number) => void;
   /** Called after a snapshot from the leader replaced the state. */
   readonly installed?: (index: number) => void;
   /** Called when the known leader or this member's role changes. */

@@ -14,9 +14,11 @@ import type {
   SnapshotStore,
 } from '../../storage/snapshotStore';
 import type { SnapshotAck, SnapshotChunk } from '../../transport/transport';
+import type { DriverHooks } from '../driverParts';
 
 export interface SnapshotReceiverHandlers {
   readonly send: (ack: SnapshotAck) => void;
+  readonly transfer?: DriverHooks['transfer'];
   /** Loads the durable snapshot into a second store, next to the active one. */
   readonly prepare: (snapshot: SnapshotMetadata, done: () => void) => void;
   /** Passes the prepared snapshot to the Raft core, which decides whether to install it. */
@@ -74,6 +76,7 @@ export class SnapshotReceiver {
       this.handlers.send(ackFor(chunk, partial.offset, false));
       return;
     }
+    this.handlers.transfer?.('received', chunk.snapshot.index);
     incoming.committing = true;
     partial.commit((error) => {
       if (this.incoming !== incoming) return;
@@ -130,6 +133,7 @@ export class SnapshotReceiver {
     }
     const partial = this.store.receive(snapshot, chunk.totalBytes);
     this.incoming = { snapshot, partial, latest: chunk, committing: false };
+    this.handlers.transfer?.('receiving', snapshot.index);
     return this.incoming;
   }
 

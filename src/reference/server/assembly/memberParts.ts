@@ -262,6 +262,7 @@ function hooksOf(parts: HookParts, publish: () => void): DriverHooks {
       telemetry.applied(outcome.events);
       watches.publish(outcome.revision, outcome.events);
     },
+    transfer: (phase, index) => logger.info(`${phase} a snapshot`, { index }),
     installed: (index) => {
       watches.restored();
       logger.info('installed a snapshot', { index });
