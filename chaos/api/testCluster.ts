@@ -83,6 +83,7 @@ export class TestCluster {
     this.memoryCap = memoryBytesMax ? { bytesMax: memoryBytesMax } : {};
     this.state = state;
     this.stage = stage;
+    stage.watchMemory(memoryBytesMax);
     registerSubject(this, state, {
       name: stage.options.name,
       history: () => stage.recorder.history(),
@@ -262,6 +263,20 @@ export class TestCluster {
    */
   needsSnapshot(member: string): Promise<boolean> {
     return this.requireEtcdApi('needsSnapshot()').absences.needsSnapshot(member);
+  }
+
+  /**
+   * Starts a killed member that needs a snapshot, and kills it again while that snapshot arrives.
+   *
+   * The log of etcd or of the reference store must prove this. The member's links are slowed
+   * meanwhile, but the store should hold 100 MiB or more.
+   */
+  interruptSnapshot(member: string): Promise<void> {
+    const stage = this.requireEtcdApi('interruptSnapshot()');
+    return this.state.step(`interruptSnapshot(${member})`, async () => {
+      await stage.absences.interruptSnapshot(member);
+      for (const inject of this.linkFaults) await inject(this.control);
+    });
   }
 
   /**

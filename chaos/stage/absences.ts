@@ -1,8 +1,14 @@
 /** Tracks members under a fault: whether they need a snapshot, and how they caught up. */
+import { MIB } from '../../src/base/helpers/sizes';
+import { membersInState } from '../cluster/faults/fault';
+import { wholeLog } from '../cluster/targets/logs/logFiles';
+import type { LinkShape, RunningCluster } from '../cluster/targets/target';
 import { Undecided } from '../time/errors';
-import { Unsupported } from './errors';
+import { WaitTimeout } from '../time/wait';
+import { crashOf, describeCrash } from './checks/crash';
+import { MemberCrash, Unsupported } from './errors';
 import { compactedIndex } from './gauges/logWindow';
-import { snapshotsInstalled } from './gauges/snapshotLog';
+import { isReceivingSnapshot, snapshotsInstalled } from './gauges/snapshotLog';
 import type { Session } from './session';
 
 interface Absence {
@@ -20,6 +26,13 @@ const UNACKNOWLEDGED_MAX = 4_096;
 const ASSUMED_RETAINED = 6_000;
 /** How long to wait for a snapshot's log line, which can appear after the member serves again. */
 const snapshotLogLimitsMs = { expected: 10_000, unexpected: 500 };
+
+/** Returns a link that keeps a large snapshot in flight for longer than a fault takes to inject. */
+function slowLinkOf({ capabilities }: RunningCluster): LinkShape | undefined {
+  if (capabilities.has('bandwidth')) return { bytesPerSecond: 4 * MIB };
+  // Small kernels cannot limit the bandwidth of containers, but lost packets slow TCP down too.
+  return capabilities.has('loss') ? { loss: 0.1 } : undefined;
+}
 
 export class Absences {
   private readonly absences = new Map<string, Absence>();
@@ -69,6 +82,47 @@ export class Absences {
       peers.length > 0 && logStarts.every((logStart) => isCompacted(logStart)));
   }
 
+  /**
+   * Starts a member behind slow links, which the caller must heal. Returns whether its log, or else
+   * `isArriving`, has shown in time that it is receiving a snapshot.
+   */
+  async startUntilReceiving(
+    member: string,
+    limitMs: number,
+    isArriving?: () => Promise<boolean>,
+  ): Promise<boolean> {
+    const { cluster, running } = this.session;
+    const slowLink = slowLinkOf(cluster);
+    if (slowLink) for (const peer of running) await cluster.shape(peer, member, slowLink);
+    const { length } = this.logOf(member);
+    await cluster.start(member);
+    return this.unlessCrashed(
+      limitMs,
+      () => isReceivingSnapshot(this.logOf(member).slice(length)) || (isArriving?.() ?? false),
+    );
+  }
+
+  /** Starts a member that is down, and kills it in the middle of a snapshot. Heals all links. */
+  async interruptSnapshot(member: string): Promise<void> {
+    const { cluster, healLimitMs } = this.session;
+    if (
+      !this.absenceOf(member).needsSnapshot ||
+      membersInState(cluster, [member], 'down').length === 0
+    )
+      throw new Error(`first kill ${member}, and write until needsSnapshot() returns true`);
+    try {
+      if (!(await this.startUntilReceiving(member, healLimitMs)))
+        throw new WaitTimeout(`${member} to log that a snapshot is arriving`, healLimitMs);
+      await cluster.kill(member);
+    } finally {
+      if (slowLinkOf(cluster)) await cluster.mendAll();
+    }
+    if (isReceivingSnapshot(this.logOf(member))) return;
+    // A machine that cannot slow the links may miss the transfer, which is no fault of the store.
+    this.session.require(['bandwidth']);
+    throw new Undecided(`the transfer of the snapshot had ended before ${member} was killed`);
+  }
+
   /** Waits until a member has caught up after its fault, and reads from its log how it did so. */
   async cameBackBy(member: string): Promise<'snapshot' | 'log'> {
     const { session } = this;
@@ -76,13 +130,32 @@ export class Absences {
     const unreadable = new Unsupported(`the whole log of ${member} cannot be read`);
     if (snapshotsBefore === undefined) throw unreadable;
     const endpoint = session.names.indexOf(member);
-    await session.until(`${member} to catch up`, () => session.client.healthy({ endpoint }));
+    if (
+      !(await this.unlessCrashed(session.healLimitMs, () => session.client.healthy({ endpoint })))
+    )
+      throw new WaitTimeout(`${member} to catch up`, session.healLimitMs);
     const isLogged = (): boolean =>
       (snapshotsInstalled(session.cluster, member) ?? 0) > snapshotsBefore;
     const limitMs = snapshotLogLimitsMs[needsSnapshot ? 'expected' : 'unexpected'];
     if (await session.becomesTrue(limitMs, isLogged)) return 'snapshot';
     if (snapshotsInstalled(session.cluster, member) === undefined) throw unreadable;
     return 'log';
+  }
+
+  /** Waits for a condition. A crash ends the wait, because its reason says more than a timeout. */
+  private unlessCrashed(
+    limitMs: number,
+    holds: () => boolean | Promise<boolean>,
+  ): Promise<boolean> {
+    return this.session.becomesTrue(limitMs, () => {
+      const [exit] = this.session.cluster.unexpectedExits();
+      if (exit !== undefined) throw new MemberCrash(describeCrash(crashOf(exit)));
+      return holds();
+    });
+  }
+
+  private logOf(member: string): string {
+    return wholeLog(this.session.cluster.log(member)) ?? '';
   }
 
   private absenceOf(member: string): Absence {

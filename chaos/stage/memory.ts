@@ -7,11 +7,11 @@ import {
   formatMib,
   type EntryWindow,
 } from '../../models/memory';
-import { failed, passed, skipped, type CheckResult, type Series } from '../../reports';
+import { failed, faultBefore, passed, skipped, type CheckResult, type Series } from '../../reports';
 import { isEtcd } from '../../reports/defects/upstream';
 import { MIB } from '../../src/base/helpers/sizes';
 import { wholeLog } from '../cluster/targets/logs/logFiles';
-import { checkMemberMemory } from './checks/memory';
+import { checkMemberMemory, logCause, type LogCause } from './checks/memory';
 import { loggedLimits } from './gauges/logWindow';
 import { samplesIn } from './gauges/memorySampler';
 import type { Session } from './session';
@@ -94,7 +94,42 @@ export async function boundedMemory(
   }
 }
 
-export function memoryCap(series: readonly Series[], bytesMax: number): CheckResult {
+/** The moment at which a member first exceeded the memory limit. */
+export interface Excess {
+  readonly description: string;
+  readonly cause: LogCause | undefined;
+}
+
+/** Call it as soon as a member exceeds the limit, because its role and the fault will change. */
+export async function describeExcess(
+  session: Session,
+  { writes, writtenBytes }: Writer,
+  member: string,
+  peakBytes: number,
+): Promise<Excess> {
+  const { cluster, recorder, recordings } = session;
+  const fault = faultBefore(recorder.history().faults, recordings.clock());
+  const when = fault
+    ? `${fault.isActive ? 'during' : 'after'} "${fault.name}"`
+    : 'before any fault';
+  const [status, window] = await Promise.all([
+    cluster.status(member, 10_000).catch(() => undefined),
+    inMemoryLogOf(session, member).catch(() => undefined),
+  ]);
+  const role = status?.leaderId === status?.memberId ? 'the leader' : 'a follower';
+  const who =
+    status?.memberId && cluster.capabilities.has('leader') ? `${member}, ${role},` : member;
+  return {
+    description: `${who} reached ${formatMib(peakBytes)} of memory ${when}`,
+    cause: logCause(window, { entries: writes, entryBytes: writtenBytes / writes, peakBytes }),
+  };
+}
+
+export function memoryCap(
+  series: readonly Series[],
+  bytesMax: number,
+  excess?: Excess,
+): CheckResult {
   const samples = samplesIn(series);
   const peakMib = Math.max(...samples);
   const check = defineCheck({
@@ -106,6 +141,10 @@ export function memoryCap(series: readonly Series[], bytesMax: number): CheckRes
   if (samples.length === 0) return skipped(check, 'memory cannot be measured here');
   const evidence = { counts: { samples: samples.length, 'MiB at most': Math.round(peakMib) } };
   if (peakMib * MIB <= bytesMax) return passed(check, evidence);
-  const observed = `a member used ${peakMib} MiB, and the limit is ${formatMib(bytesMax)}`;
-  return failed(check, evidence, findingOf(check, { observed }));
+  const largest = series
+    .flatMap(({ lines }) => lines)
+    .find(({ values }) => values.includes(peakMib))!;
+  const peak = `the limit is ${formatMib(bytesMax)}, and ${largest.label} peaked at ${peakMib} MiB`;
+  const observed = excess ? `${excess.description}; ${peak}` : peak;
+  return failed(check, evidence, findingOf(check, { observed, ...excess?.cause }));
 }

@@ -33,6 +33,7 @@ it('Stage checks concurrent workloads and tells snapshot catch-up from log catch
   await stage.during(faults.pause({ member }), async () => {
     await stage.write({ count: 3 });
     expect(await stage.absences.needsSnapshot(member)).toBe(false);
+    await expect(stage.absences.interruptSnapshot(member)).rejects.toThrow(`first kill ${member}`);
   });
   expect(await stage.absences.cameBackBy(member)).toBe('log');
   const groups = ['register', 'txn'].map((name) => stage.clients(name, { clients: 3 }));

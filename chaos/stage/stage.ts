@@ -12,6 +12,7 @@ import {
   type CheckResult,
   type TargetReport,
 } from '../../reports';
+import { MIB } from '../../src/base/helpers/sizes';
 import type { WatchEnd, WatchHandlers, WatchStream } from '../../src/etcd/client';
 import type { FaultRecord, HistoryMeta, HistoryRecorder } from '../../src/history';
 import { crashesIn } from './checks/crash';
@@ -30,10 +31,12 @@ import { Clients, type ClientsOptions } from './clients';
 import { MemorySampler } from './gauges/memorySampler';
 import {
   boundedMemory,
+  describeExcess,
   memoryAmounts,
   memoryBytesMax,
   memoryCap,
   memoryGrowth,
+  type Excess,
   type MemoryOptions,
 } from './memory';
 import { RestartCheck } from './restartCheck';
@@ -58,6 +61,7 @@ export class Stage extends Session implements AsyncDisposable {
   private readonly exitTimer = setInterval(() => this.reportExits(), EXIT_POLL_MS).unref();
   private readonly reportedCrashes = new Set<UnexpectedExit>();
   private readonly versions = new Set<string>();
+  private excess: Promise<Excess> | undefined;
   private clusterId: string | undefined;
   /** Endpoints where a watch lost its connection, with the error. */
   private readonly brokenWatches = new Map<number, string>();
@@ -163,6 +167,14 @@ export class Stage extends Session implements AsyncDisposable {
     return boundedMemory(this, this.writer, options);
   }
 
+  /** Notes when a member first exceeds this limit, so that `properties` can say so. */
+  watchMemory(bytesMax = memoryBytesMax(this)): void {
+    this.sampler.onSample = (member, mib) => {
+      if (mib * MIB > bytesMax)
+        this.excess ??= describeExcess(this, this.writer, member, mib * MIB);
+    };
+  }
+
   /** Runs the checks that apply to any cluster after any script. */
   async properties({ bytesMax = memoryBytesMax(this) } = {}): Promise<readonly CheckResult[]> {
     const { writer, faults, cluster } = this;
@@ -174,11 +186,13 @@ export class Stage extends Session implements AsyncDisposable {
     const showsGrowth = writer.writtenBytes >= memoryAmounts.short.bytes;
     const isShort = writer.writtenBytes < memoryAmounts.full.bytes;
     const scriptChecks = [checkHealed(faults, this.healLimitMs), ...this.scriptProperties()];
+    const growth = showsGrowth ? await memoryGrowth(this, writer, { bytesMax, isShort }) : [];
     return requireEvidence([
       ...(isComparable ? [await checkSameState(this)] : []),
       ...markOutageSymptoms(scriptChecks, isDownAfterCrash(cluster)),
-      ...(showsGrowth ? await memoryGrowth(this, writer, { bytesMax, isShort }) : []),
-      memoryCap(this.sampler.series(), bytesMax),
+      memoryCap(this.sampler.series(), bytesMax, await this.excess),
+      // Faults make memory rise and fall, so an unclear trend leaves the verdict to the cap.
+      ...growth.filter(({ verdict }) => verdict !== 'unknown' || faults.count === 0),
     ]);
   }
 

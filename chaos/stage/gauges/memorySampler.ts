@@ -42,6 +42,8 @@ export class MemorySampler {
   private samples: { readonly seconds: number; readonly mib: readonly (number | null)[] }[] = [];
   private intervalMs = INTERVAL_MS;
   private timer: NodeJS.Timeout | undefined;
+  /** Is called with each later sample of each member. */
+  onSample: ((member: string, mib: number) => void) | undefined;
 
   constructor(private readonly session: Session) {
     this.sample();
@@ -63,9 +65,11 @@ export class MemorySampler {
   }
 
   private sample(): void {
-    const { cluster, recordings } = this.session;
+    const { cluster, recordings, names } = this.session;
     const seconds = Number((recordings.clock() / 1e9).toFixed(3));
-    if (this.samples.push({ seconds, mib: cluster.members().map(memberMiB) }) === SAMPLES_MAX) {
+    const mib = cluster.members().map(memberMiB);
+    for (const [i, value] of mib.entries()) if (value !== null) this.onSample?.(names[i]!, value);
+    if (this.samples.push({ seconds, mib }) === SAMPLES_MAX) {
       this.samples = this.samples.filter((_, i) => i % 2 === 0);
       this.intervalMs *= 2;
     }

@@ -1,4 +1,4 @@
-/** Detects snapshot installs in the logs of etcd (both log formats) and the reference store. */
+/** Detects snapshots in the logs of etcd (both log formats) and the reference store. */
 
 import type { RunningCluster } from '../../cluster/targets/target';
 import { wholeLog } from '../../cluster/targets/logs/logFiles';
@@ -14,6 +14,14 @@ const installLines = [
 export function snapshotsInstalled(cluster: RunningCluster, name: string): number | undefined {
   const text = wholeLog(cluster.log(name));
   return text?.split('\n').filter((line) => installLines.some((regex) => regex.test(line))).length;
+}
+
+const TRANSFER_LINE =
+  /\b(receiving|received|failed to save) (?:a|(?:and saved |incoming )?database|KV) snapshot/g;
+
+/** Whether the last snapshot in this part of a log has begun to arrive, and is still incomplete. */
+export function isReceivingSnapshot(log: string): boolean {
+  return [...log.matchAll(TRANSFER_LINE)].at(-1)?.[1] === 'receiving';
 }
 
 /** etcd logs an install only at this level, in either of its formats. */

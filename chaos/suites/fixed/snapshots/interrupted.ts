@@ -19,16 +19,13 @@ import { snapshotsInstalled } from '../../../stage/gauges/snapshotLog';
 import { checkSameState } from '../../../stage/sameState';
 import { unsupportedReason } from '../../../cluster/targets/target';
 import { scenarioOf, decided } from '../../harness/scenario';
-import { pollUntil } from '../../../time/wait';
 import { isLogCall } from '../durability/phases';
 
 const VALUE_BYTES = 64 * 1024;
 /** Number of keys; enough that a snapshot takes a while to send. */
 const KEY_COUNT = 2_000;
-/** Link bandwidth; low enough that the snapshot is still in flight when the fault is injected. */
-const SLOW_BYTES_PER_SECOND = 12 * MIB;
-/** A transfer is under way once a new file has this size. Without files, a delay must do. */
-const intoTheSnapshot = { bytes: 4 * MIB, limitMs: 30_000, delayMs: 2_500 };
+/** In a store whose log we cannot read, a transfer is under way once a new file has this size. */
+const intoTheSnapshot = { bytes: 4 * MIB, limitMs: 30_000 };
 /** Bytes to write while the receiver is stalled; far more than needed to expose log growth. */
 const stalledBytes = { full: 512 * MIB, short: 224 * MIB };
 /** Space quota; large, since a stalled snapshot makes etcd keep all overwritten data on disk. */
@@ -83,9 +80,6 @@ async function interrupt(
   const countBefore = snapshotsInstalled(cluster, follower);
   await cluster.kill(follower);
   await stage.write({ count: retained + 300, valueBytes: VALUE_BYTES, key });
-  if (cluster.capabilities.has('bandwidth')) {
-    await cluster.shape(leader, follower, { bytesPerSecond: SLOW_BYTES_PER_SECOND });
-  }
   const isProven = await startUntilReceiving(stage, follower);
   if (!isProven)
     stage.notes.push(`There is no proof that "${kind}" hit the transfer of a snapshot.`);
@@ -117,15 +111,14 @@ async function interrupt(
 
 /** Starts a follower, and returns whether a part of its snapshot was seen to arrive. */
 async function startUntilReceiving(stage: Stage, follower: string): Promise<boolean> {
-  const { cluster, signal } = stage;
-  const { bytes, limitMs, delayMs } = intoTheSnapshot;
-  const directory = cluster.capabilities.has('files') && cluster.dataDirectory!(follower);
-  const before = directory ? await dataFiles(directory) : [];
-  await cluster.start(follower);
-  if (!directory) return stage.sleep(delayMs).then(() => false);
+  const { cluster, absences } = stage;
+  const { bytes, limitMs } = intoTheSnapshot;
+  if (!cluster.capabilities.has('files')) return absences.startUntilReceiving(follower, limitMs);
+  const directory = cluster.dataDirectory!(follower);
+  const before = await dataFiles(directory);
   const isSnapshot = (file: string): boolean => !before.includes(file) && !isLogCall({ file });
   const isArriving = async () => (await dataFiles(directory, bytes)).some(isSnapshot);
-  return Boolean(await pollUntil(isArriving, { limitMs, intervalMs: 50, signal }));
+  return absences.startUntilReceiving(follower, limitMs, isArriving);
 }
 
 async function converges(
