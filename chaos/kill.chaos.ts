@@ -1,9 +1,9 @@
 /** Kills members while clients work. Run it with `npm run test:chaos -- kill`. */
 import { faults, withCluster } from './api';
-import { store } from './testing/store';
+import { runtime, store } from './testing/store';
 
 test(
-  'no acknowledged write is lost when the leader, a follower or every member is killed',
+  `no acknowledged write is lost when the leader, a follower or every member is killed ${runtime}`,
   // With Docker, `store` is an image, and Testcontainers starts a container for each member.
   withCluster(store, async (cluster) => {
     // Ten clients read, write and compare-and-set until `toHold` stops them.

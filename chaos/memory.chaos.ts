@@ -4,10 +4,10 @@
  */
 import { KIB, MIB } from '../src/base/helpers/sizes';
 import { withCluster } from './api';
-import { store } from './testing/store';
+import { runtime, store } from './testing/store';
 
 test(
-  'no member uses more than 256 MiB of memory while 384 MiB are written',
+  `no member uses more than 256 MiB of memory while 384 MiB are written ${runtime}`,
   // With Docker, `store` is an image, and Testcontainers starts a container for each member.
   withCluster({ ...store, memoryBytesMax: 256 * MIB }, async (cluster) => {
     // Old revisions are compacted, so the store needs to keep only a part of the 384 MiB.

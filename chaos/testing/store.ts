@@ -25,3 +25,6 @@ export const store: ClusterOptions = storeOf(
   CHAOS_TARGET || 'reference',
   CHAOS_RUNTIME === 'container',
 );
+
+/** Ends the title of each test, so that its result says what has run the members. */
+export const runtime: string = store.image ? '(Testcontainers)' : '(local processes)';
