@@ -53,12 +53,24 @@ test('kill.chaos.ts detects a member that skips a log entry after a restart', as
   expect(output).toMatch(/^\s+counterexample$/m);
 });
 
-beyondSample(test)('lag.chaos.ts detects a leader that never sends a snapshot', async () => {
-  const output = await failureOn('neverSendsSnapshots', 'chaos/lag.chaos.ts', '-t', 'kill');
-  expect(output).toMatch(/m\d to catch up/);
-});
+/** The failure must name its cause in the first lines under the title of the test. */
+function lagDetects(defect: string, title: string, cause: RegExp): void {
+  beyondSample(test)(`lag.chaos.ts detects the defect ${defect}`, async () => {
+    const output = await failureOn(defect, 'chaos/lag.chaos.ts', '-t', title);
+    const [, failure = ''] = output.split(/● .* \(local processes\)\n\n/);
+    expect(failure.split('\n', 3).join('\n')).toMatch(cause);
+  });
+}
+
+lagDetects('neverSendsSnapshots', 'recovers', /m\d to log that a snapshot is arriving/);
 
 if (hasProc()) {
+  lagDetects('doesNotClaimSnapshot', 'recovers', /m\d crashed/);
+  lagDetects('damagesValuesOfSnapshot', 'recovers', /m\d has large\/0 .* where m\d has/);
+  lagDetects('ignoresLeasesOfSnapshot', 'recovers', /the leader m\d to expire a lease/);
+  lagDetects('buffersWholeSnapshot', 'recovers', /m\d, a follower, reached \d+ MiB/);
+  lagDetects('cachesLogByEntries', 'slow', /reached \d+ MiB of memory during "1000 kB\/s/);
+  lagDetects('queuesWithoutLimit', 'slow', /m\d, the leader, reached \d+ MiB of memory during/);
   beyondSample(test)(
     'memory.chaos.ts detects a store that keeps its whole log in memory',
     async () => {

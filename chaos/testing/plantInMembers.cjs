@@ -7,6 +7,15 @@ function classOf(path, name) {
     .prototype;
 }
 
+/** Calls `intercept` with the instance and the arguments before each call of a method. */
+function before(prototype, name, intercept) {
+  const method = prototype[name];
+  prototype[name] = function (...args) {
+    intercept(this, ...args);
+    return method.apply(this, args);
+  };
+}
+
 /** Calls `intercept` before each put is applied. It drops the put by returning true. */
 function beforePut(intercept) {
   const machine = classOf('kv/stateMachine', 'StateMachine');
@@ -29,6 +38,43 @@ const defects = {
   },
   neverSendsSnapshots() {
     classOf('member/snapshots/snapshotSender', 'SnapshotSender').start = () => undefined;
+  },
+  cachesLogByEntries() {
+    before(classOf('storage/entryCache', 'EntryCache'), 'push', (cache) => {
+      cache.bytesMax = cache.entries.length - cache.head < 5000 ? Infinity : cache.bytes;
+    });
+  },
+  // Either of these two limits would bound the queue to a follower.
+  queuesWithoutLimit() {
+    Object.defineProperty(classOf('raft/inflights', 'Inflights'), 'full', { value: false });
+    before(classOf('transport/peerLink', 'PeerLink'), 'send', ({ raftQueue }) => {
+      raftQueue.bytesMax = Infinity;
+    });
+  },
+  buffersWholeSnapshot() {
+    const receiver = classOf('member/snapshots/snapshotReceiver', 'SnapshotReceiver');
+    before(receiver, 'receive', ({ incoming }, { data }) => {
+      if (incoming) (incoming.chunks ??= []).push(Buffer.from(data));
+    });
+  },
+  doesNotClaimSnapshot() {
+    classOf('member/snapshots/snapshotInstaller', 'SnapshotInstaller').settle = function ({
+      index,
+    }) {
+      this.pruneFiles(index);
+    };
+  },
+  // The damage comes after the snapshot was verified, so the member's hash stays right.
+  damagesValuesOfSnapshot() {
+    before(classOf('kv/restorer', 'Restorer'), 'flush', ({ ops }) => {
+      for (const { value } of ops) if (value.length > 2000) value[1000] ^= 1;
+    });
+  },
+  ignoresLeasesOfSnapshot() {
+    // The first call comes from the start of the member, and each later one from a snapshot.
+    before(classOf('member/leases/leases', 'Leases'), 'restored', (leases) => {
+      leases.restored = () => undefined;
+    });
   },
   keepsEveryEntryInMemory() {
     const log = [];
