@@ -11,12 +11,12 @@ import fc from 'fast-check';
 import { linearizabilityMatchers, models, type LinearizabilityMatchers } from '../src';
 import {
   addMarks,
-  calmOptions,
+  companionSeed,
   noMarks,
   shrunkError,
   simulate,
+  swarmPlan,
   type MarkCounts,
-  type SimFault,
   type SimOperation,
   type SimPlan,
 } from '../src/simulator';
@@ -30,62 +30,34 @@ declare global {
   }
 }
 
-const RUN_MS = 3_000;
-const atMs = fc.nat({ max: RUN_MS });
-const duration = fc.integer({ min: 20, max: 2_000 });
-const target = fc.constantFrom('leader', 'follower');
-
-// Five clients share three keys, so that their operations conflict.
-const operation = fc.record<SimOperation>({
-  atMs,
-  client: fc.nat({ max: 4 }),
-  kind: fc.constantFrom('read', 'write', 'cas', 'delete'),
-  key: fc.nat({ max: 2 }),
-  member: fc.integer({ min: 1, max: 3 }),
-});
-
-const fault: fc.Arbitrary<SimFault> = fc.oneof(
-  // A crash, unlike a kill, also loses whatever the member had not synced to its disk.
-  fc.record({ kind: fc.constantFrom('kill', 'crash'), atMs, target, downMs: duration }),
-  fc.record({ kind: fc.constant('pause'), atMs, target, forMs: duration }),
-  fc.record({
-    kind: fc.constant('partition'),
-    atMs,
-    shape: fc.constantFrom('split', 'inbound', 'outbound'),
-    group: fc.tuple(target),
-    forMs: duration,
-  }),
+// The generator of `crucible simulate` turns a seed into one to five members, their settings, their
+// network and disks, and faults: crashes, partitions, lost and late messages, membership changes.
+// Many faults wait for a rare moment, such as an election or the transfer of a snapshot.
+const seed = fc.nat().map(String);
+const clusterWithFaults = fc.oneof(
+  { weight: 7, arbitrary: seed.map((drawn) => swarmPlan(drawn)) },
+  // A short run needs more than the usual share of snapshot installations and leadership transfers.
+  { weight: 2, arbitrary: seed.map((drawn) => swarmPlan(drawn, { profile: 'installer' })) },
+  { weight: 1, arbitrary: seed.map((drawn) => swarmPlan(companionSeed(drawn, 'transfer'))) },
 );
 
-// The limits are small, so that a member which misses a few writes needs a snapshot.
-const settings = fc.record({
-  snapshotEntries: fc.integer({ min: 2, max: 30 }),
-  catchUpEntries: fc.integer({ min: 1, max: 10 }),
-  snapshotChunkBytes: fc.constantFrom(65_536, 256),
-  applyBatchEntries: fc.constantFrom(256, 1),
-  preVote: fc.boolean(),
-  leaseReads: fc.boolean(),
-});
-
-const drawnCase = fc.record({
-  faults: fc.array(fault, { maxLength: 6 }),
-  operations: fc.array(operation, { maxLength: 120, size: 'max' }),
-  members: fc.constantFrom(3, 5),
-  settings,
-  network: fc.record({
-    ordered: fc.constantFrom(true, false),
-    delayUsMax: fc.constantFrom(1_000, 30_000),
-  }),
-  // The seed decides message delays and election timeouts.
-  seed: fc.nat().map(String),
-});
-type DrawnCase = typeof drawnCase extends fc.Arbitrary<infer Drawn> ? Drawn : never;
-
-function planOf(drawn: DrawnCase): SimPlan {
-  const member = { ...calmOptions.member, ...drawn.settings };
-  const network = { ...calmOptions.network, ...drawn.network };
-  return { ...drawn, options: { ...calmOptions, safetyMs: RUN_MS, member, network } };
+/** Three keys make operations conflict. Of twenty clients, some go on while others are stuck. */
+function operationOn({ members, options }: SimPlan): fc.Arbitrary<SimOperation> {
+  return fc.record({
+    atMs: fc.nat({ max: options.safetyMs }),
+    client: fc.nat({ max: 19 }),
+    kind: fc.constantFrom('read', 'read', 'write', 'write', 'write', 'cas', 'delete', 'compact'),
+    key: fc.nat({ max: 2 }),
+    member: fc.integer({ min: 1, max: members }),
+  });
 }
+
+// fast-check draws the operations, up to the load that the simulator chose for these faults.
+const plans: fc.Arbitrary<SimPlan> = clusterWithFaults.chain((plan) =>
+  fc
+    .array(operationOn(plan), { maxLength: plan.operations.length, size: 'max' })
+    .map((operations) => ({ ...plan, operations })),
+);
 
 /** Throws if the plan fails. Otherwise it returns how often each notable state was reached. */
 function check(plan: SimPlan): MarkCounts {
@@ -96,15 +68,14 @@ function check(plan: SimPlan): MarkCounts {
   return marks;
 }
 
-test('the reference store is linearizable under crashes, pauses and partitions', () => {
+test('the reference store is linearizable under faults of members, networks and disks', () => {
   let reached = noMarks();
-  const property = fc.property(drawnCase, (drawn) => {
-    reached = addMarks(reached, check(planOf(drawn)));
+  const property = fc.property(fc.noBias(plans), (plan) => {
+    reached = addMarks(reached, check(plan));
   });
   // The simulator's shrinker needs seconds where that of fast-check would need minutes.
-  const run = fc.check(property, { numRuns: Math.max(50, propertyRuns(200)), endOnFailure: true });
-  if (run.failed)
-    throw shrunkError(planOf(run.counterexample![0]), check, `PROPERTY_SEED=${run.seed}`);
+  const run = fc.check(property, { numRuns: Math.max(50, propertyRuns(300)), endOnFailure: true });
+  if (run.failed) throw shrunkError(run.counterexample![0], check, `PROPERTY_SEED=${run.seed}`);
   expect(reached['snapshot installed']).toBeGreaterThan(0);
   expect(reached['restart from a snapshot']).toBeGreaterThan(0);
 });

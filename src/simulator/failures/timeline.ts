@@ -12,6 +12,27 @@ export function timelineOf(plan: SimPlan): readonly string[] {
   return steps.map(({ text }, i) => `  ${String(i + 1).padStart(2)} ${text}`);
 }
 
+/** Describes the liveness phase, whose own faults may be the only ones that a failure needs. */
+function endingOf({ outsiders = [], core, estranged, rival, spares }: SimPlan): readonly string[] {
+  const steps = [
+    (outsiders.length > 0 || core === 'divergent') && 'a majority is healed, and must serve alone',
+    'all faults are healed, and clients read and write on every member',
+    estranged === true && 'a follower is cut off from the leader',
+    rival === true && 'a former leader campaigns',
+    spares !== undefined && 'the leader is removed from the cluster',
+  ];
+  return steps.filter((step) => step !== false).map((step) => `  then ${step}`);
+}
+
+/** Some operations only delay others. One client that never pauses needs none of those. */
+function smallestOf(failing: SimPlan, fails: (plan: SimPlan) => boolean): SimPlan {
+  const { plan } = shrinkPlan(failing, { fails });
+  const inOrder = plan.operations.toSorted((a, b) => a.atMs - b.atMs);
+  const operations = inOrder.map((one) => ({ ...one, client: 0, atMs: inOrder[0]!.atMs }));
+  const sequential = { ...plan, operations };
+  return fails(sequential) ? shrinkPlan(sequential, { fails }).plan : plan;
+}
+
 /** Shrinks a plan for which `check` throws. Returns an error with the cause, and then the plan. */
 export function shrunkError(
   failing: SimPlan,
@@ -26,13 +47,13 @@ export function shrunkError(
       return error as Error;
     }
   };
-  const { plan } = shrinkPlan(failing, { fails: (one) => errorOf(one) !== undefined });
+  const plan = smallestOf(failing, (one) => errorOf(one) !== undefined);
   const cause = errorOf(plan) ?? new Error('The plan failed once, and then passed.');
   const lines = [
     cause.message,
     '',
     ...timelineOf(plan),
-    '  Then all faults are healed, and clients read and write on every member.',
+    ...endingOf(plan),
     '',
     `${plan.members} members: ${JSON.stringify(plan.options.member)}`,
     `Network: ${JSON.stringify(plan.options.network)}`,
