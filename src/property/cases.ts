@@ -169,9 +169,12 @@ export class CaseRunner<State> {
     }
     const missingEvidence =
       evidence.missingEvidence ?? (hasGeneratedPlans ? evidence.shortfall : undefined);
-    if (missingEvidence !== undefined) throw new NoEvidence(missingEvidence);
+    const warnings = Object.values(evidence.warnings).filter((text) => text !== undefined);
+    if (missingEvidence !== undefined)
+      throw new NoEvidence([missingEvidence, ...warnings].join('\n'));
     if (hasGeneratedPlans && evidence.untestedFault !== undefined)
-      console.warn(`linearizable(): ${evidence.untestedFault}`);
+      warnings.push(evidence.untestedFault);
+    for (const warning of warnings) console.warn(`linearizable(): ${warning}`);
   }
 
   private async yieldToTest(): Promise<void> {
@@ -198,7 +201,8 @@ export class CaseRunner<State> {
     if (run.hasFailed || this.latestFailure !== undefined) return run;
     if (this.property.ignoresHistories !== true)
       evidence.recordHistory(run.result, this.property.model);
-    if (isCalm(plan)) evidence.recordCalmRun(run.result.operations);
+    if (isCalm(plan))
+      evidence.recordCalmRun(run.result.operations.slice(0, run.result.plannedCount));
     if (this.firstPlans.length < PLANS_KEPT) this.firstPlans.push(plan);
     if (this.replaysLeft === 0) return run;
     this.replaysLeft--;
@@ -236,7 +240,8 @@ export class CaseRunner<State> {
   /** A store that stalls without any fault is wired or timed wrongly; no fault is to blame. */
   private async requireCalmProgress(plan: Plan): Promise<void> {
     const calm = await this.runAndCheck(calmPlan(plan), new RunTrace(false));
-    if (calm.result.failure !== 'stall') return;
+    // Even a calm plan may be followed by an outage.
+    if (calm.result.failure !== 'stall' || calm.result.faults.length > 0) return;
     await this.requireVirtualTimers(plan);
     const { violation, plan: shown } = calm.result;
     throw new NoEvidence(

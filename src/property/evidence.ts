@@ -10,6 +10,8 @@ import { Dependence, type Model } from '../../models';
 import { sum, firstResult } from '../base/helpers/lists';
 import { counted } from '../base/helpers/words';
 import type { History, Operation } from '../history';
+import { raftMarks } from './raftInvariants';
+import type { Warnings } from './storeEnvironment';
 import type { OperationResponse } from './vocabulary';
 
 /** Outcome counts for one kind of operation. */
@@ -64,7 +66,9 @@ const READ_ADVICE =
 
 export class RunEvidence {
   runs = 0;
-  private isClosed = false;
+  /** Whether a run has failed, so that all further runs shrink or replay it. */
+  isClosed = false;
+  readonly warnings: Warnings = {};
   /** Outcomes in the runs that had no fault and no delay. */
   private readonly calm = { total: 0, unknown: 0, latestError: '' };
   /** True once a timed-out operation was found not to be waiting for a file or a socket. */
@@ -281,7 +285,9 @@ export class RunEvidence {
     const unreached = this.expected.marks.filter((name) => !this.marks.has(name));
     if (unreached.length === 0) return undefined;
     const names = unreached.map((name) => `"${name}"`).join(', ');
-    const advice = 'Increase numRuns or sizes, or check that the state is reachable';
+    const advice = unreached.some((name) => raftMarks.includes(name))
+      ? 'Check the leader and the commit index in "stateOf", or in the reports of a Go node'
+      : 'Increase numRuns or sizes, or check that the state is reachable';
     return `never reached in ${counted(this.runs, 'run')}: ${names}. ${advice}`;
   }
 

@@ -35,6 +35,8 @@ export class FaultTable<Store> {
   readonly explicitlyEnabled: readonly string[];
   /** Faults that a hand-written plan may use, including those that are never generated. */
   readonly names: readonly string[];
+  /** The test's choices on top of the defaults. */
+  readonly flags: Faults<Store>;
 
   constructor(
     private readonly faults: Faults<Store>,
@@ -50,6 +52,7 @@ export class FaultTable<Store> {
         );
       }
     }
+    this.flags = flags;
     const enabled = Object.entries(flags).filter(([, fault]) => fault !== false);
     this.arbitraries = Object.fromEntries(enabled.map(([name]) => [name, argumentOf(name, flags)]));
     this.names = [...new Set([...Object.keys(faults), ...builtInNames])];

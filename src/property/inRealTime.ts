@@ -61,7 +61,7 @@ export class RealTimeStore {
     const log = (text: string): void => trace.record(Math.round(now()), text);
     const clients = new PlanClients(plan, this.options.vocabulary, now);
     const sleepUntil = (at: number): Promise<void> => sleepRealTime(Math.max(0, at - now()));
-    const attempts = attemptsFor(this.options.progress, plan);
+    const attempts = attemptsFor(this.options.progress.check, plan);
     const execute: Execute = async (planned) => {
       const client = await this.clientOf(planned.client, run);
       const open = clients.begin(planned);

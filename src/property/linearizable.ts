@@ -26,6 +26,7 @@ import { progressOf } from './progress';
 import type { OnLongRun } from './runLoop';
 import { runPlan, type PlanRunOptions, type StartStore } from './runPlan';
 import { raftMarks, type RaftInvariants } from './raftInvariants';
+import { RaftService } from './raftService';
 import { RealInvariants } from './realInvariants';
 import { startNodes, type AsyncNode } from './sansIo';
 import { withStoreGlobals } from './storeGlobals';
@@ -204,6 +205,21 @@ function defaultFaultsOf<State, Store>(
   return all;
 }
 
+/** Returns the checks of a Raft that the test has turned neither on nor off. */
+function serviceOf<State, Store>(
+  { model, progress, failover }: PropertyOptions<State, Store>,
+  { flags }: FaultTable<Store>,
+  sizes: PlanSizes,
+): RaftService | undefined {
+  const checksProgress = progress === undefined;
+  const checksFailover =
+    failover === undefined && progress !== false && !('outage' in flags) && sizes.faults > 0;
+  if (!nonBlockingModels.includes(model.name) || !(checksProgress || checksFailover))
+    return undefined;
+  const clients = sizes.clients + (sizes.burst ?? 0);
+  return new RaftService({ faults: flags, checksProgress, checksFailover, clients });
+}
+
 /** Combines the options of a test in virtual time with the defaults for its kind of store. */
 export function propertyOf<State, Store>(
   options: PropertyOptions<State, Store>,
@@ -230,6 +246,7 @@ export function propertyOf<State, Store>(
     timeoutMs,
     progress: progressOf(options, timeoutMs, kind.mustProgress),
     checksFailover: failover !== false,
+    service: kind.statesPromises === true ? serviceOf(options, faults, parts) : undefined,
     tracksLeaders: hasOutages || kind.search !== undefined,
     onLongRun: kind.onLongRun,
     eventuallyMs: options.eventuallyMs ?? 10_000,

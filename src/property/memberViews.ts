@@ -1,6 +1,7 @@
 /** The interfaces of a simulated member: for its own code, for faults and for Raft's rules. */
 
 import type { Unchecked } from '../base/helpers/widened';
+import type { ServingNode } from './raftState';
 
 /** A string or an object. Wrappers written for earlier releases use it as a string. */
 type LabelOrMessage = Unchecked;
@@ -70,8 +71,13 @@ export interface RaftObserver {
   observe(id: number): void;
   /** Notes a message between nodes. Returns a function to call when it arrives. */
   sent(from: number, to: number, message: unknown, request?: unknown): () => void;
-  /** Notes a request. For a read, it returns a function to call when the node serves it. */
-  requested(id: number, f: string): (() => void) | undefined;
+  /** Notes a request. Returns a function to call when the node serves or rejects it. */
+  requested(id: number, f: string): (isServed: boolean) => void;
+  forgetRequests(): void;
+  /** Returns the voters according to the node that has committed most. */
+  voters(): readonly number[];
+  /** Describes the nodes that should serve, with their requests since `forgetRequests`. */
+  servingNodes(ids: readonly number[]): readonly ServingNode[];
   /** Notes that an event has ended, together with all promises that it settled. */
   onIdle(): void;
 }

@@ -91,14 +91,14 @@ export class Member<T> implements FaultTarget, ActiveMember {
           return;
         }
         const unsubscribe = this.onCrash(() => reject(withoutStack(Error, `member ${id} crashed`)));
-        let onServed: (() => void) | undefined;
+        let onReply: ((isServed: boolean) => void) | undefined;
         const handle = (peer: T): R | Promise<R> => {
-          onServed = world.raft?.requested(id, label);
+          onReply = world.raft?.requested(id, label);
           return run(peer);
         };
         this.serve(handle, resolve, reject, (settle, kind) => {
           unsubscribe();
-          if (kind === 'response to' && onServed !== undefined) this.afterObserving(onServed);
+          if (onReply) this.afterObserving(() => onReply!(kind === 'response to'));
           this.send({ label: `${kind} ${label}`, from: id, isNeverDuplicated: true }, settle);
         });
       });
@@ -323,11 +323,16 @@ export class Member<T> implements FaultTarget, ActiveMember {
     const caller = this.incarnation;
     const isOrphaned = (): boolean => this.incarnation !== caller;
     const label = labelOf(message);
+    const timeOut = this.bound(() => reject(withoutStack(Error, `${label} timed out`)));
     const arrive = (): void =>
       callee.serve(run, resolve, reject, (settle, kind, response) => {
         const route = { label: `${kind} ${label}`, to: this.id, isOrphaned };
-        callee.sendToPeer(route, [response, message], this.bound(settle, caller));
+        callee.sendToPeer(route, [response, message], () => {
+          this.world.callTimeouts.delete(timeOut);
+          this.bound(settle, caller)();
+        });
       });
+    if (this.world.raft) this.world.callTimeouts.set(timeOut, this.world.time.now);
     this.world.recordCall(this.id, to, this.members.length - 1);
     this.sendToPeer({ label, to, isOrphaned: () => !callee.isUp }, [message], arrive);
   }

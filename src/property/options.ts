@@ -96,17 +96,18 @@ export interface PropertyOptions<State, Store> extends Partial<PropertyRunOption
   readonly sometimes?: Invariants<Store>['sometimes'];
   /**
    * Whether each kind of operation must succeed again after all faults are healed. Default: true
-   * for key-value tests with `nodes` and the default faults.
+   * for key-value tests with `raft`, or with `nodes` and the default faults.
    *
    * Operations are retried for `eventuallyMs`: after every plan if this is set, and after a sample
-   * of the plans by default. The default is false with `spares`, `clockJump` or a
+   * of the plans by default. Without `raft`, the default is false with `spares`, `clockJump` or a
    * custom fault, which cannot be healed, and for queues, locks and custom models, which may block.
    */
   readonly progress?: boolean;
   /**
-   * Whether the other members must serve while a minority stays down or cut off. Default false.
+   * Whether the other members must serve while a minority stays down or cut off. Default: true
+   * for key-value tests with `raft`, where a stall that the test may have caused only warns.
    *
-   * Some plans then end in an `outage`, during which each kind of operation is retried as for
+   * If it is set, some plans end in an `outage`, in which each kind of operation is retried as for
    * `progress`. It needs three members or more, and fixed membership.
    */
   readonly failover?: boolean;
@@ -120,7 +121,7 @@ export interface PropertyOptions<State, Store> extends Partial<PropertyRunOption
   readonly timeoutMs?: number;
   /**
    * Time limit for `eventually`, `progress` and `failover`. Default 10,000 for the first, and 20
-   * timeouts for the others.
+   * timeouts for the others. The checks that `raft` implies go on until 30,000.
    */
   readonly eventuallyMs?: number;
   /** Maximum events per run, to catch a store that never goes idle. Default 100,000. */

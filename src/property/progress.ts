@@ -17,7 +17,9 @@ export interface Progress {
 /** The default time limit for progress, as a multiple of the timeout of one operation. */
 const PROGRESS_TIMEOUTS = 20;
 /** The sample depends on the seed of a plan, and includes 0, the seed of hand-written plans. */
-const SAMPLED_ONE_IN = 4;
+export const SAMPLED_ONE_IN = 4;
+/** The time that any Raft gets to recover, since its timeouts and its backoff are unknown. */
+export const RECOVERY_MS_MIN = 30_000;
 /** A client pauses between two attempts for this share of the timeout. */
 export const RETRY_PAUSE_SHARE = 0.2;
 
@@ -70,8 +72,14 @@ export function oneOfEachKind({ operations }: Plan): readonly PlannedOperation[]
   return [...new Map(operations.map((operation) => [operation.f, operation])).values()];
 }
 
+/** A pause or a delayed message cannot be healed early, so a time limit starts after this long. */
+export function lingeringMsOf({ operations, faults }: Plan): number {
+  const delays = [...operations, ...faults].flatMap(({ held }) => held);
+  return Math.max(0, ...delays, ...faults.map((fault) => fault.for));
+}
+
 /** Returns undefined if progress is not checked after this plan. */
-export function attemptsFor({ check }: Progress, plan: Plan): LastAttempts | undefined {
+export function attemptsFor(check: ProgressCheck, plan: Plan): LastAttempts | undefined {
   // A calm plan shows whether the store responds at all; one with only delays has nothing to heal.
   const isSampled = plan.seed % SAMPLED_ONE_IN === 0 && (plan.faults.length > 0 || isCalm(plan));
   const isChecked = check === 'all' || (check === 'sample' && isSampled);

@@ -8,8 +8,17 @@
 import type { RunView } from './invariants';
 import type { FaultTarget, RaftObserver } from './memberViews';
 import { isPromise } from './methods';
+import {
+  callGlue,
+  calmViolationText,
+  jsGlue,
+  misnamedFieldIn,
+  noCampaignText,
+  slipIn,
+} from './raftGlue';
 import { raftInvariants, type RaftState } from './raftInvariants';
-import { RaftPromises, type RaftPromise } from './raftPromises';
+import { isQuorum, RaftPromises, type RaftPromise } from './raftPromises';
+import type { RequestEvent, ServingNode } from './raftState';
 import type { StoreEnvironment } from './storeEnvironment';
 import { TestMistake } from './testMistake';
 
@@ -36,6 +45,9 @@ export class RaftNodes implements RaftObserver {
   private readonly run: RunView;
   /** The latest node of each member, even if it has just crashed. */
   private readonly nodes: unknown[] = [];
+  private requests: (Set<RequestEvent> | undefined)[] = [];
+  private slip: string | undefined;
+  private hasCheckedNames = false;
 
   constructor(
     private readonly setup: RaftSetup,
@@ -49,7 +61,7 @@ export class RaftNodes implements RaftObserver {
     // `changedNode` shows a restart only once, and the test's own `always` may need it.
     this.run = { ...run, changedNode: undefined };
     const voters = Array.from({ length: voterCount }, (_, id) => id);
-    this.promises = new RaftPromises(voters, world.events, (text) => (world.defect ??= text));
+    this.promises = new RaftPromises(voters, world.events, (text) => this.fail(text));
     world.leaders.isLeader = (id) =>
       world.hasPromises ? this.stateOf(id)?.isLeader === true : this.promises.isLeader(id);
   }
@@ -62,13 +74,43 @@ export class RaftNodes implements RaftObserver {
 
   sent(from: number, to: number, message: unknown, request?: unknown): () => void {
     const isEmpty = message === undefined || message === null;
-    const promise = isEmpty ? undefined : this.setup.rules.promiseOf(message, request);
-    return this.promises.sent(from, to, promise);
+    const { promises, setup, world } = this;
+    const promise = isEmpty
+      ? undefined
+      : callGlue(jsGlue.promises, () => setup.rules.promiseOf(message, request));
+    if (promises.lacksCampaigns) world.warnings.campaigns ??= noCampaignText(jsGlue);
+    return promises.sent(from, to, promise);
   }
 
-  requested(id: number, f: string): (() => void) | undefined {
+  requested(id: number, f: string): (isServed: boolean) => void {
     const isRead = this.setup.checksReads && (f === 'get' || f === 'read');
-    return isRead ? this.promises.beginRead(id) : undefined;
+    const serveRead = isRead ? this.promises.beginRead(id) : undefined;
+    const events = this.promises.isLeader(id) ? (this.requests[id] ??= new Set()) : undefined;
+    events?.add('received');
+    return (isServed) => {
+      events?.add(isServed ? 'served' : 'rejected');
+      if (isServed) serveRead?.();
+    };
+  }
+
+  forgetRequests(): void {
+    this.requests = [];
+  }
+
+  voters(): readonly number[] {
+    const states = this.members.flatMap(({ id, isUp }) => (isUp && this.stateOf(id)) || []);
+    const [newest] = states.sort((left, right) => right.committed - left.committed);
+    const voters = newest && this.promises.configurationOf(newest)[0];
+    return this.members.map(({ id }) => id).filter((id) => voters?.includes(id));
+  }
+
+  servingNodes(ids: readonly number[]): readonly ServingNode[] {
+    const states = ids.flatMap((id) => this.stateOf(id) ?? []);
+    return states.map((state) => ({
+      state,
+      requests: this.requests[state.id] ?? new Set(),
+      hasQuorum: isQuorum(this.promises.configurationOf(state), (id) => ids.includes(id)),
+    }));
   }
 
   /** Async code may change its state without any output. */
@@ -79,13 +121,24 @@ export class RaftNodes implements RaftObserver {
       if (isUp && id === (activeMember?.id ?? id)) this.observe(id);
   }
 
+  private fail(violation: string): void {
+    const { slip, world } = this;
+    if (slip !== undefined) throw new TestMistake(`${slip}\nThat may be why ${violation}`);
+    world.defect ??= world.isCalm ? calmViolationText(violation, jsGlue) : violation;
+  }
+
   private stateOf(id: number): RaftState | undefined {
+    return callGlue(jsGlue.states, () => this.copyState(id));
+  }
+
+  private copyState(id: number): RaftState | undefined {
     const node = this.nodes[id];
     const { rules, hasSpares } = this.setup;
     if (node === undefined) return undefined;
     if (isPromise(node))
       throw new TestMistake('with "raft", a member must be created at once, not by a promise');
-    if (rules.isReady !== undefined && !rules.isReady(node)) return undefined;
+    if (rules.isReady !== undefined && !callGlue('"raft.isReady"', () => rules.isReady!(node)))
+      return undefined;
     const live = rules.stateOf(node);
     if (isPromise(live) || live?.log === undefined || isPromise(live.log)) {
       throw new TestMistake(
@@ -108,7 +161,7 @@ export class RaftNodes implements RaftObserver {
       confirmsReads,
     } = live;
     const log = live.log.slice();
-    return {
+    const state = {
       id,
       term,
       isLeader,
@@ -122,6 +175,12 @@ export class RaftNodes implements RaftObserver {
       oldVoters,
       confirmsReads,
     } satisfies Record<keyof RaftState, unknown>;
+    const { warnings } = this.world;
+    this.slip ??= slipIn(live, this.members.length);
+    warnings.state ??= this.slip;
+    if (!this.hasCheckedNames) warnings.names ??= misnamedFieldIn(live, Object.keys(state));
+    this.hasCheckedNames = true;
+    return state;
   }
 
   observe(id: number): void {
@@ -130,7 +189,7 @@ export class RaftNodes implements RaftObserver {
     if (state === undefined) return;
     if (state.isLeader && !promises.isLeader(id)) world.events.reportLeader(id, true);
     const verdict = this.invariants([state], this.run);
-    if (verdict !== true) world.defect ??= verdict;
+    if (verdict !== true) this.fail(verdict);
     promises.observe(state);
   }
 }

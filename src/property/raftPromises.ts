@@ -8,6 +8,7 @@
 
 import { getOrInsert } from '../../models/lookups';
 import type { ClusterEvents } from './clusterEvents';
+import { jsGlue, returnedText, type GlueNames } from './raftGlue';
 import type { RaftState } from './raftInvariants';
 import { TestMistake } from './testMistake';
 
@@ -41,18 +42,21 @@ function lastIndexOf({ log, dropped = 0 }: RaftState): number {
   return dropped + log.length;
 }
 
-function isQuorum(configuration: Configuration, agrees: (voter: number) => boolean): boolean {
+export function isQuorum(
+  configuration: Configuration,
+  agrees: (voter: number) => boolean,
+): boolean {
   return configuration.every((voters) => 2 * voters.filter(agrees).length > voters.length);
 }
 
-function requireValid(promise: RaftPromise): void {
+function requireValid(promise: RaftPromise, glue: GlueNames): void {
   const { type, term } = promise;
   const isKnown =
     type === 'ack' ? Number.isInteger(promise.index) : ['campaign', 'vote'].includes(type);
   if (isKnown && Number.isInteger(term)) return;
   throw new TestMistake(
-    'a promise needs the "type" campaign, vote or ack, an integer "term", and for an ack an ' +
-      `integer "index"; got ${JSON.stringify(promise)}`,
+    `${glue.promises} must give the "type" campaign, vote or ack, an integer "term", and for an ` +
+      `ack an integer "index"; got ${returnedText(promise)}`,
   );
 }
 
@@ -69,6 +73,9 @@ export class RaftPromises {
   private messageCount = 0;
   /** By receiver and sender, the number of the latest message that has arrived. */
   private readonly heard: (number[] | undefined)[] = [];
+  /** By receiver and sender, the sender's state at the latest message that promised nothing. */
+  private readonly unstated: (RaftState | undefined)[][] = [];
+  private readonly statedTypes = new Set<RaftPromise['type']>();
   private latestElectedTerm = -1;
   private latestCommittingTerm = -1;
 
@@ -76,7 +83,12 @@ export class RaftPromises {
     private readonly initialVoters: readonly number[],
     private readonly events: ClusterEvents,
     private readonly fail: (violation: string) => void,
+    private readonly glue: GlueNames = jsGlue,
   ) {}
+
+  get lacksCampaigns(): boolean {
+    return this.statedTypes.has('vote') && !this.statedTypes.has('campaign');
+  }
 
   isLeader(id: number): boolean {
     return this.states[id]?.isLeader === true;
@@ -104,16 +116,19 @@ export class RaftPromises {
   /** Notes any message between nodes. Returns a function to call when it arrives. */
   sent(from: number, to: number, promise?: RaftPromise | null): () => void {
     const number = ++this.messageCount;
+    const sender = this.states[from];
     if (promise) this.promised(from, to, promise);
     return () => {
       const heard = (this.heard[to] ??= []);
       heard[from] = Math.max(heard[from] ?? 0, number);
       if (promise) this.arrived(from, to, promise);
+      else (this.unstated[to] ??= [])[from] = sender;
     };
   }
 
   private promised(from: number, to: number, promise: RaftPromise): void {
-    requireValid(promise);
+    requireValid(promise, this.glue);
+    this.statedTypes.add(promise.type);
     const { type, term } = promise;
     const state = this.states[from];
     if (state === undefined)
@@ -164,7 +179,18 @@ export class RaftPromises {
     };
   }
 
-  private configurationOf({ voters = this.initialVoters, oldVoters }: RaftState): Configuration {
+  /** Blames the glue if it never stated a type of promise that node `id` seems to have received. */
+  private omissionOf(
+    type: 'vote' | 'ack',
+    id: number,
+    mayPromise: (sender: RaftState) => boolean,
+  ): string {
+    const isReceived = this.unstated[id]?.some((sender) => sender && mayPromise(sender));
+    if (this.statedTypes.has(type) || isReceived !== true) return '';
+    return `${this.glue.promises} has stated no "${type}" for any response, so it seems that `;
+  }
+
+  configurationOf({ voters = this.initialVoters, oldVoters }: RaftState): Configuration {
     return oldVoters?.length ? [voters, oldVoters] : [voters];
   }
 
@@ -226,10 +252,14 @@ export class RaftPromises {
     if (before !== undefined && isQuorum(this.configurationOf(before), hasVoted)) return;
     const counts = configuration.map((all) => `${all.filter(hasVoted).length} of ${all.length}`);
     const votes = counts.length === 1 ? counts[0] : `${counts[0]} new and ${counts[1]} old`;
-    const hint = this.promisedTerms.length === 0 ? '. No message has stated a promise yet' : '';
+    const omission = this.omissionOf(
+      'vote',
+      id,
+      (peer) => peer.term === term && (peer.vote ?? id) === id,
+    );
     this.fail(
-      `node ${id} leads term ${term} without a majority: it has received ${votes} votes, ` +
-        `its own included${hint}`,
+      `${omission}node ${id} leads term ${term} without a majority: it has received ${votes} ` +
+        'votes, its own included',
     );
   }
 
@@ -291,9 +321,10 @@ export class RaftPromises {
     // A cluster may start with committed entries, such as its configuration.
     if (this.latestElectedTerm < 0) this.committable = Math.max(this.committable, index);
     if (index > this.committable) {
+      const omission = this.omissionOf('ack', id, (peer) => this.matches(peer, state, index));
       this.fail(
-        `node ${id} treats entry ${index} as committed, but the acknowledgements that leaders ` +
-          `have received commit only up to entry ${this.committable}`,
+        `${omission}node ${id} treats entry ${index} as committed, but the acknowledgements that ` +
+          `leaders have received commit only up to entry ${this.committable}`,
       );
     }
     if (before !== undefined && committed < before.committed)

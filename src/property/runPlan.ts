@@ -7,24 +7,16 @@
 import type { FaultRecord, Operation } from '../history';
 import { runExclusively } from './runExclusively';
 import { StepTimes } from './aimedSteps';
-import type { FaultInjection } from './faultDefinition';
 import { PlanClients, timeoutText, type OpenOperation } from './clients';
 import { LEADER_CHANGE_MARK } from './clusterEvents';
-import type { RunEvidence } from './evidence';
 import type { FaultTable } from './faults';
 import { InvariantMonitor, type Invariants, type RunView } from './invariants';
 import type { FaultTarget } from './memberViews';
 import { responseOfInProcessError, errorText } from './methods';
 import { isCalm, type Plan, type PlannedFault, type PlannedOperation } from './plan';
-import {
-  attemptsFor,
-  isServed,
-  oneOfEachKind,
-  RETRY_PAUSE_SHARE,
-  stallText,
-  type LastAttempts,
-  type Progress,
-} from './progress';
+import { attemptsFor, oneOfEachKind, type LastAttempts } from './progress';
+import type { RaftService } from './raftService';
+import { Recovery, type OnDone, type Outage, type RecoveryOptions } from './recovery';
 import { RunLoop, type OnLongRun } from './runLoop';
 import { turnOfEventLoop } from './settled';
 import { formatResponse, formatRequest, type RunTrace } from './runTrace';
@@ -61,15 +53,12 @@ export type StartStore<Store> = (
   run: RunView,
 ) => () => StoreUnderTest<Store> | undefined;
 
-export interface PlanRunOptions<Store> {
+export interface PlanRunOptions<Store> extends RecoveryOptions {
   readonly start: StartStore<Store>;
   readonly faults: FaultTable<Store>;
   readonly invariants: Invariants<Store>;
   readonly vocabulary: ModelOperations;
-  readonly timeoutMs: number;
   readonly eventuallyMs: number;
-  readonly eventsMax: number;
-  readonly progress: Progress;
   /** Whether the other members must serve during an outage. */
   readonly checksFailover: boolean;
   /** Whether each run notes if its leader changed. */
@@ -78,13 +67,13 @@ export interface PlanRunOptions<Store> {
   readonly links: LinkOrder;
   /** Whether the store may be synchronous or async. */
   readonly detectsPromises: boolean;
-  /** Coverage shared by all runs of the property. */
-  readonly evidence: RunEvidence;
 }
 
 export interface PlanResult {
   readonly operations: readonly Operation[];
   readonly faults: readonly FaultRecord[];
+  /** The number of operations before those of the checks that `raft` implies. */
+  readonly plannedCount?: number | undefined;
   /** The message of the violated invariant, if any. */
   readonly violation: string | undefined;
   /** The plan, with generated fault arguments decoded to member ids. */
@@ -99,14 +88,6 @@ export interface PlanResult {
 
 /** The state that a run reaches when it stops at a failure whose check is turned off. */
 export const ABANDONED_MARK = 'a failure that is not checked ended the run';
-
-/** A short trace shows this many attempts of an operation, and folds the rest. */
-const TRIES_SHOWN = 2;
-
-type Outage = NonNullable<FaultInjection['outage']> & { readonly end: () => void };
-
-/** Called when an operation has ended. The response is undefined if the operation was skipped. */
-type OnDone = (response: OperationResponse | undefined, startMs: number) => void;
 
 export function runPlan<Store>(
   options: PlanRunOptions<Store>,
@@ -123,10 +104,12 @@ class PlanRun<Store> {
   private readonly view: { -readonly [Key in keyof RunView]: RunView[Key] };
   private readonly loop: RunLoop;
   private readonly attempts: LastAttempts | undefined;
+  private readonly service: RaftService | undefined;
+  private readonly recovery: Recovery;
   private failure: PlanResult['failure'];
   private target: StoreUnderTest<Store> | undefined;
   private violation: string | undefined;
-  /** Number of operations that are scheduled or in flight, and of faults that the run awaits. */
+  /** Number of planned operations that are due or in flight, and of faults that the run awaits. */
   private pendingSteps = 0;
   private outage: Outage | undefined;
   private isSettling = false;
@@ -142,10 +125,14 @@ class PlanRun<Store> {
   ) {
     const { links, vocabulary, invariants, evidence, timeoutMs } = options;
     const { seed, jitterMs } = plan;
-    this.attempts = attemptsFor(options.progress, plan);
+    this.service = options.service?.canRecoverFrom(plan) === true ? options.service : undefined;
+    const check = this.service?.options.checksProgress === true ? 'sample' : options.progress.check;
+    this.attempts = attemptsFor(check, plan);
     const mayDuplicate = plan.cluster?.links !== 'ordered';
     const world = new StoreEnvironment({ trace, seed, jitterMs, links, mayDuplicate, timeoutMs });
     this.world = world;
+    world.isCalm = isCalm(plan) && jitterMs === 0;
+    world.warnings = evidence.warnings;
     world.events.tracksLeaders = options.tracksLeaders;
     this.loop = new RunLoop(world, {
       ...options,
@@ -153,6 +140,15 @@ class PlanRun<Store> {
       fail: (text) => this.fail(text),
     });
     this.clients = new PlanClients(plan, vocabulary, () => world.time.now);
+    this.recovery = new Recovery(options, plan, world, this.loop, {
+      operations: this.clients.operations,
+      memberIds: () => this.target!.members.map(({ id }) => id),
+      choosesClients: () => this.target!.finalOperations !== undefined,
+      isOver: () => this.isOver,
+      healAll: (except) => this.healAll(except),
+      begin: (planned, done) => this.begin(planned, done),
+      fail: (stall) => this.fail(stall, 'stall'),
+    });
     this.view = {
       now: () => world.time.now,
       mark: (name) => evidence.recordMark(name),
@@ -166,9 +162,11 @@ class PlanRun<Store> {
 
   async runPlan(): Promise<PlanResult> {
     const { loop, world } = this;
-    const stopListening = onUnhandledRejection((error) =>
-      this.fail(`the store failed in the background with ${errorText(error)}`, 'rejection'),
-    );
+    const stopListening = onUnhandledRejection((error) => {
+      // A library with timeouts of its own need not expect a call to be rejected.
+      if (this.recovery.hasTimedOutCalls) return;
+      this.fail(`the store failed in the background with ${errorText(error)}`, 'rejection');
+    });
     loop.enter();
     try {
       await this.runSteps();
@@ -187,10 +185,11 @@ class PlanRun<Store> {
     if (world.isAbandoned) this.view.mark(ABANDONED_MARK);
     const { operations, faults } = this.clients;
     const { violation, failure, readablePlan: plan } = this;
+    const { plannedCount } = this.recovery;
     const isStalled = failure === 'stall' || (this.isSettling && world.defect === undefined);
     const details = this.trace.isRecording ? this.target?.describe?.(isStalled) : undefined;
     const { hasRealTimers } = loop;
-    return { operations, faults, violation, failure, plan, hasRealTimers, details };
+    return { operations, plannedCount, faults, violation, failure, plan, hasRealTimers, details };
   }
 
   private async runSteps(): Promise<void> {
@@ -205,9 +204,12 @@ class PlanRun<Store> {
     await loop.until(() => this.pendingSteps === 0);
     const { finalOperations, settle } = this.target!;
     if (this.outage !== undefined && options.checksFailover)
-      await this.requireProgress(finalOperations ?? oneOfEachKind(this.plan), this.outage);
+      await this.recovery.requireProgress(finalOperations ?? oneOfEachKind(this.plan), this.outage);
     if (options.invariants.eventually !== undefined) await this.converge();
-    await this.requireProgress(finalOperations ?? this.attempts?.toRetry(this.healedMs) ?? []);
+    const retried = finalOperations ?? this.attempts?.toRetry(this.healedMs) ?? [];
+    if (this.service?.options.checksProgress === true) await this.recovery.expectService(retried);
+    else await this.recovery.requireProgress(retried);
+    await this.expectFailover();
     if (settle === undefined || this.isOver) return;
     this.isSettling = true;
     settle((violation) =>
@@ -225,7 +227,7 @@ class PlanRun<Store> {
       if (isAwaited) this.pendingSteps++;
       times.whenDue(fault, 0, () => {
         if (isAwaited) this.pendingSteps--;
-        this.strike(fault);
+        if (!this.isConverging) this.strike(fault);
       });
     }
   }
@@ -251,6 +253,7 @@ class PlanRun<Store> {
     const planned = queue[at];
     if (planned === undefined) return;
     const done: OnDone = (response, startMs) => {
+      this.pendingSteps--;
       if (response !== undefined) {
         this.options.evidence.recordResponse(planned.f, response);
         this.attempts?.record(planned, startMs, response);
@@ -268,7 +271,6 @@ class PlanRun<Store> {
     const startMs = world.time.now;
     const open = this.clients.begin(planned);
     if (open === undefined) {
-      this.pendingSteps--;
       done(undefined, startMs);
       return;
     }
@@ -277,7 +279,6 @@ class PlanRun<Store> {
     const end = (response: OperationResponse): void => {
       if (!open.isOpen) return;
       open.end(response);
-      this.pendingSteps--;
       if (response.defect !== undefined) this.fail(`the store failed with ${response.defect}`);
       if (trace.isRecording) trace.recordEnd(world.time.now, name, formatResponse(response));
       done(response, startMs);
@@ -291,7 +292,6 @@ class PlanRun<Store> {
   }
 
   private strike(planned: PlannedFault): void {
-    if (this.isConverging) return;
     const { world, options } = this;
     const { fault } = planned;
     const { store, members } = this.target!;
@@ -306,6 +306,7 @@ class PlanRun<Store> {
     this.healedMs = Math.max(this.healedMs, mayFireLater ? Infinity : world.time.now + planned.for);
     world.log(`${strike.isAnnouncement === true ? 'planned:' : 'FAULT'} ${text}`);
     if (strike.hasNoEffectYet !== true) onFired();
+    world.isCalm = false;
     this.clients.fault(fault, 'injected');
     this.runFaultAction(fault, strike.inject);
     if (heal === undefined) return;
@@ -350,65 +351,17 @@ class PlanRun<Store> {
     this.fail(`${reason}, ${eventuallyMs} ms after all faults were healed`);
   }
 
-  /** Heals all faults but the outage, and retries each operation in turn until it is served. */
-  private async requireProgress(
-    operations: readonly PlannedOperation[],
-    outage?: Outage,
-  ): Promise<void> {
-    if (this.isOver || operations.length === 0) return;
-    const { world, loop } = this;
-    const { progress, timeoutMs, eventsMax } = this.options;
-    // Healing restarts members, so it runs as an event, in which an error fails the run.
-    world.after(0, () => this.healAll(outage));
-    // No protocol can promise progress while latencies may exceed its timeouts.
-    world.jitterMs = 0;
-    world.log(`all ${outage ? 'other ' : ''}faults are healed, and clients retry`);
-    const startMs = world.time.now;
-    // A pause or a delayed message cannot be healed early, so the limit starts after them.
-    const steps = [...this.plan.operations, ...this.plan.faults];
-    const longestMs = Math.max(
-      ...steps.flatMap(({ held }) => held),
-      ...this.plan.faults.map((fault) => fault.for),
-      0,
-    );
-    let [served, failures, tries] = [0, 0, 0];
-    let lastError: string | undefined;
-    const retry = (waitMs: number): void => {
-      // A member that is cut off may never respond, so clients start with the others. A store
-      // that leaves its final operations to the plan may choose the member by the client.
-      const node = outage?.survivors[failures % outage.survivors.length];
-      const client = this.target!.finalOperations === undefined ? node : undefined;
-      const operation = operations[served]!;
-      const planned =
-        node === undefined ? operation : { ...operation, node, client: client ?? operation.client };
-      this.pendingSteps++;
-      world.runAsStep([], planned.client, () =>
-        world.after(waitMs, () => this.begin(planned, onDone)),
-      );
-    };
-    const onDone: OnDone = (response) => {
-      const isSuccess = response === undefined || isServed(response);
-      lastError = response?.error;
-      tries = isSuccess ? 0 : tries + 1;
-      this.trace.isRepeating = tries >= TRIES_SHOWN;
-      if (isSuccess) served++;
-      else failures++;
-      if (served < operations.length)
-        retry(isSuccess ? 0 : Math.ceil(timeoutMs * RETRY_PAUSE_SHARE));
-    };
-    retry(0);
-    loop.eventCount = 0;
-    const isDone = (): boolean => served === operations.length || loop.eventCount === eventsMax;
-    await loop.until(isDone, startMs + longestMs + progress.limitMs);
-    if (served === operations.length || this.isOver) return;
-    if (outage === undefined && progress.check === 'none') {
-      world.isAbandoned = true;
-      return;
-    }
-    const waitedMs = loop.eventCount === eventsMax ? world.time.now - startMs : progress.limitMs;
-    const { f } = operations[served]!;
-    const during = { outage: outage?.text, hasFaults: !isCalm(this.plan) };
-    this.fail(stallText(f, Math.round(waitedMs), lastError, during), 'stall');
+  /** Takes a minority away from a Raft that has served, while the others may still lag. */
+  private async expectFailover(): Promise<void> {
+    const { world, service, plan } = this;
+    if (service === undefined || this.isOver || this.outage !== undefined) return;
+    const argument = service.outageAfter(plan, world.raft!.voters());
+    if (!argument || !this.clients.operations.some(({ outcome }) => outcome === 'ok')) return;
+    world.after(0, () => this.healAll());
+    world.after(0, () => this.strike({ fault: 'outage', argument, at: 0, for: 0, held: [] }));
+    this.loop.eventCount = 0;
+    await this.loop.until(() => this.outage !== undefined);
+    await this.recovery.expectService(oneOfEachKind(plan), this.outage);
   }
 
   /** Checks the invariants, and returns whether the run has failed. */

@@ -137,7 +137,10 @@ class NodeCluster<Message, Saved, Node extends AsyncNode<Message, Saved>> {
   private upCache: { readonly restarts: number; readonly nodes: readonly Node[] } | undefined;
   private restartsSeen = -1;
   private readonly requests: NodeRequests<Node>;
-  private readonly reads = new Map<number, { readonly node: number; readonly serve: () => void }>();
+  private readonly observed = new Map<
+    number,
+    { readonly node: number; readonly onReply: (isServed: boolean) => void }
+  >();
 
   constructor(
     private readonly options: NodesOptions<Message, Saved, Node, object>,
@@ -256,9 +259,9 @@ class NodeCluster<Message, Saved, Node extends AsyncNode<Message, Saved>> {
     const { saved, messages, answers } = output;
     world.raft?.observe(member.id);
     for (const answer of answers ?? []) {
-      const read = this.reads.get(answer.id);
-      this.reads.delete(answer.id);
-      if (read?.node === member.id && !('refused' in answer)) read.serve();
+      const request = this.observed.get(answer.id);
+      this.observed.delete(answer.id);
+      if (request?.node === member.id) request.onReply(!('refused' in answer));
     }
     if (saved !== undefined) this.saved[member.id] = this.guarded(saved);
     for (const { to, message } of messages ?? []) this.send(member, to, message);
@@ -304,8 +307,8 @@ class NodeCluster<Message, Saved, Node extends AsyncNode<Message, Saved>> {
       first: node,
       isOpen: () => pending.isOpen,
       submit: (member, id) => {
-        const serve = this.world.raft?.requested(member.id, pending.request.f);
-        if (serve !== undefined) this.reads.set(id, { node: member.id, serve });
+        const onReply = this.world.raft?.requested(member.id, pending.request.f);
+        if (onReply !== undefined) this.observed.set(id, { node: member.id, onReply });
         this.act(member, () => member.current.request(pending.request, id));
       },
       onResponse: (value) => onResponse(this.vocabulary.answer(pending.request, value)),

@@ -94,6 +94,11 @@ const MATH_RANDOM_SALT = 0x5bd1e995;
 /** After this many immediates in a row, other events get a turn, since the store may be polling. */
 const IMMEDIATES_IN_A_ROW_MAX = 1000;
 
+/** The first doubt of each kind that the runs have met. None of them fails a test. */
+export type Warnings = {
+  [Kind in 'state' | 'names' | 'campaigns' | 'stall' | 'elections']?: string | undefined;
+};
+
 export class StoreEnvironment {
   readonly time = new VirtualTime<CausingStep>();
   readonly trace: RunTrace;
@@ -103,6 +108,11 @@ export class StoreEnvironment {
   defect: string | undefined;
   /** Set if the run cannot go on after a failure whose check is turned off. */
   isAbandoned = false;
+  /** Whether the run is free of faults, delays and jitter. */
+  isCalm = false;
+  warnings: Warnings = {};
+  /** With `raft`, a function that rejects each open call, and the time of that call. */
+  readonly callTimeouts = new Map<() => void, number>();
   /** Counts crashes and starts of members. */
   restarts = 0;
   /** What traces call a member: `node` if the test uses the `nodes` option. */

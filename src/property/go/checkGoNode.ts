@@ -13,12 +13,13 @@ import { check, NO_LEADER_CHANGE, nodeDefaults, propertyOf } from '../linearizab
 import { checkGoOptionNames } from '../optionNames';
 import type { GoNodeOptions as ExportedOptions } from '../exportedOptions';
 import type { GoNodeOptions } from '../options';
+import { goGlue, noCampaignText } from '../raftGlue';
 import type { OnLongRun } from '../runLoop';
 import { ABANDONED_MARK, type StartStore } from '../runPlan';
 import { TestMistake } from '../testMistake';
 import { ModelOperations } from '../vocabulary';
 import { checkNames } from './checks';
-import { GoCluster } from './cluster';
+import { GoCluster, NO_CAMPAIGN_MARK } from './cluster';
 import { goroutineStall } from './goroutineStall';
 import { optionalRequests } from './profile';
 import { goClustersOf, prepareNode, variantsOf, type MeasuredNode } from './drawnNodes';
@@ -104,6 +105,7 @@ export function caveatsOf({ marks }: Reached): readonly string[] {
   const abandoned = marks[ABANDONED_MARK];
   return [
     ...(LEADER_CHANGE_MARK in marks ? [] : [NO_LEADER_CHANGE]),
+    ...(NO_CAMPAIGN_MARK in marks ? [noCampaignText(goGlue)] : []),
     ...(abandoned ? [`${counted(abandoned, 'plan')} ended early, at a check that is off.`] : []),
   ];
 }

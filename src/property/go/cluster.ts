@@ -5,6 +5,7 @@ import { startMembers } from '../inProcess';
 import type { RunView } from '../invariants';
 import type { Member } from '../members';
 import type { Self } from '../memberViews';
+import { calmViolationText, goGlue } from '../raftGlue';
 import { raftInvariants, type RaftState } from '../raftInvariants';
 import { RaftPromises } from '../raftPromises';
 import type { StoreEnvironment } from '../storeEnvironment';
@@ -46,6 +47,8 @@ interface GoNode {
   readonly callers: Map<string, { readonly node: GoNode; isAnswered: boolean }>;
 }
 
+export const NO_CAMPAIGN_MARK = 'a vote had no campaign';
+
 const UNAVAILABLE = 11;
 const INDETERMINATE = 13;
 /** Types of messages that pass a client's request on. A repeated request would run twice. */
@@ -86,9 +89,10 @@ export class GoCluster {
     this.names = Array.from({ length: setup.count }, (_, id) => `n${id}`);
     this.disks = this.names.map(() => new Disk(setup.disk));
     this.connections = new Connections(this.names);
-    const fail = (violation: string): void => this.check('invariants', violation);
+    const fail = (violation: string): void =>
+      this.check('invariants', world.isCalm ? calmViolationText(violation, goGlue) : violation);
     if (checksPromises)
-      this.promises = new RaftPromises([...this.names.keys()], world.events, fail);
+      this.promises = new RaftPromises([...this.names.keys()], world.events, fail, goGlue);
     this.members = startMembers(setup.count, this.boot.bind(this), world, seed);
   }
 
@@ -277,6 +281,7 @@ export class GoCluster {
     const promise = body.raft_promise;
     this.hasSentPromise ||= Boolean(promise);
     const onArrival = this.promises?.sent(from, to.id, promise);
+    if (this.promises?.lacksCampaigns === true) this.run.mark(NO_CAMPAIGN_MARK);
     const caller = sender.callers.get(`${to.id} ${body.in_reply_to}`);
     if (caller !== undefined) caller.isAnswered = true;
     // A restart closes connections, so no response can be mistaken for that of a reused `msg_id`.

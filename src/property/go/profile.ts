@@ -1,5 +1,6 @@
 /** Measures a node in a few fixed runs, so that plans fit its timing and what it supports. */
 
+import { RECOVERY_MS_MIN } from '../progress';
 import { RunTrace } from '../runTrace';
 import { turnOfEventLoop } from '../settled';
 import { StoreEnvironment } from '../storeEnvironment';
@@ -37,8 +38,7 @@ export interface NodeProfile {
 export const spareWrite: Body = { type: 'write', key: 99, value: 1 };
 export const optionalRequests: readonly string[] = ['transfer', 'take_snapshot'];
 
-/** A cluster always gets this long to serve, and ten times as long while that costs little. */
-export const WAIT_MS_MIN = 30_000;
+/** A cluster gets ten times the usual time to start, while that costs at most so many events. */
 const CHEAP_EVENTS_MAX = 20_000;
 /** The events of one wait, beyond which plans would take minutes each. */
 const EVENTS_MAX = 200_000;
@@ -87,7 +87,7 @@ class Probe extends GoCluster {
     let ms = 0;
     this.eventCount = 0;
     while (!isServed && ms < limitMs && !this.hasEnded) {
-      if (ms >= WAIT_MS_MIN && this.eventCount > CHEAP_EVENTS_MAX) break;
+      if (ms >= RECOVERY_MS_MIN && this.eventCount > CHEAP_EVENTS_MAX) break;
       if (this.eventCount > EVENTS_MAX) {
         throw new TestMistake(
           `no write succeeded in ${ms} virtual ms, which took ${this.eventCount} timers and ` +
@@ -104,7 +104,7 @@ class Probe extends GoCluster {
 
   /** Returns the time until the first write, if any. Throws if the node cannot run here at all. */
   async startUp(): Promise<number | undefined> {
-    const ms = await this.timeToWrite(10 * WAIT_MS_MIN);
+    const ms = await this.timeToWrite(10 * RECOVERY_MS_MIN);
     if (ms !== undefined) return ms;
     const isReady = this.nodes.some((node) => node.isReady);
     const process =
@@ -173,7 +173,7 @@ export async function measureNode(setup: ClusterSetup, signal?: AbortSignal): Pr
     }
     const leader = probe.leaderIn(await probe.wait(startupMs + 2000));
     probe.members[leader ?? seed % setup.count]!.crash();
-    const electionMs = await probe.timeToWrite(Math.max(10 * startupMs, WAIT_MS_MIN));
+    const electionMs = await probe.timeToWrite(Math.max(10 * startupMs, RECOVERY_MS_MIN));
     defect ??= probe.world.defect;
     failsOver &&= electionMs !== undefined || probe.hasEnded;
     // The loss of a follower says nothing about the time of an election.

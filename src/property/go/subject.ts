@@ -2,11 +2,11 @@
 
 import { noteRejection } from '../clients';
 import type { Plan } from '../plan';
-import { isServed, RETRY_PAUSE_SHARE } from '../progress';
+import { isServed, RECOVERY_MS_MIN, RETRY_PAUSE_SHARE } from '../progress';
 import type { StoreUnderTest } from '../runPlan';
 import type { GoCluster } from './cluster';
 import { describeNodes } from './diagnosis';
-import { spareWrite, WAIT_MS_MIN, type NodeProfile } from './profile';
+import { spareWrite, type NodeProfile } from './profile';
 import { requestBody, responseOf } from './protocol';
 import { Traffic } from './traffic';
 
@@ -19,7 +19,7 @@ const PERIODS_BETWEEN_WRITES = 5;
 
 /** The time that a healed cluster gets. RPC timeouts and backoff may far exceed an election. */
 export function recoveryMsOf({ electionMs }: NodeProfile): number {
-  return Math.max(30 * electionMs, WAIT_MS_MIN);
+  return Math.max(30 * electionMs, RECOVERY_MS_MIN);
 }
 
 /** Clients try one node after another, for as long as the errors say that nothing happened. */
