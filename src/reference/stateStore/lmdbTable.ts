@@ -80,6 +80,8 @@ export class LmdbTable implements DurableTable {
       // With batching, a failed commit would cause an unhandled rejection inside LMDB.
       eventTurnBatching: false,
     });
+    // The module lists each table that it has ever opened, and every snapshot brings a new one.
+    lmdb.allDbs?.clear();
     const table = new LmdbTable(db, path, owner);
     try {
       table.checksum = verifiedChecksum(db.getKeys({ start: '\0' }), table.lookup);

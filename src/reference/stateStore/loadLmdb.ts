@@ -2,7 +2,7 @@
 
 import type * as Engine from 'lmdb';
 
-export type Lmdb = Pick<typeof Engine, 'open'>;
+export type Lmdb = Pick<typeof Engine, 'open'> & { readonly allDbs?: Map<string, unknown> };
 
 /* oxlint-disable typescript/no-require-imports -- loaded when it is wanted, not before */
 /** Returns the LMDB module, or the reason why it cannot be loaded. */

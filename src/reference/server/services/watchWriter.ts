@@ -7,7 +7,7 @@ import { encodeWatchEvent, WireWriter } from './wireWriter';
 const CACHE_BYTES_MAX = 1024 * 1024;
 
 export class WatchWriter {
-  /** Cache of encoded events that have no previous value, oldest first. */
+  /** The events without a previous value that were encoded in this turn of the event loop. */
   private readonly cache = new Map<KeyValue, Buffer>();
   private cachedBytes = 0;
 
@@ -32,14 +32,16 @@ export class WatchWriter {
     const cached = this.cache.get(event.kv);
     if (cached !== undefined) return cached;
     const encoded = encodeWatchEvent(event);
-    if (encoded.length > CACHE_BYTES_MAX) return encoded;
+    if (this.cachedBytes + encoded.length > CACHE_BYTES_MAX) return encoded;
+    // A small event pins a whole slab of Node's buffer pool, so it must not stay for long.
+    if (this.cache.size === 0) setImmediate(() => this.clear());
     this.cache.set(event.kv, encoded);
     this.cachedBytes += encoded.length;
-    for (const [oldest, { length }] of this.cache) {
-      if (this.cachedBytes <= CACHE_BYTES_MAX) break;
-      this.cache.delete(oldest);
-      this.cachedBytes -= length;
-    }
     return encoded;
+  }
+
+  private clear(): void {
+    this.cache.clear();
+    this.cachedBytes = 0;
   }
 }
