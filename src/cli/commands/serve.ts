@@ -76,7 +76,7 @@ const optionGroups = {
   'Common options':
     '--name --data-dir --listen-client-urls --listen-peer-urls --initial-cluster ' +
     '--initial-cluster-state --log-level',
-  Member: '--advertise-client-urls --listen-metrics-urls --bcrypt-cost',
+  Member: '--advertise-client-urls --listen-metrics-urls --enable-pprof --bcrypt-cost',
   Cluster:
     '--initial-advertise-peer-urls --initial-cluster-token --heartbeat-interval ' +
     '--election-timeout --strict-reconfig-check',
@@ -100,6 +100,11 @@ const flags = {
   '--initial-advertise-peer-urls <url>':
     'URLs at which other members reach this one (default: the listen URLs)',
   '--listen-metrics-urls <urls>': 'additional URLs for /metrics and /health',
+  '--enable-pprof [bool]': {
+    help: 'serve the live heap at /debug/pprof/heap',
+    parse: boolean,
+    default: false,
+  },
   '--initial-cluster <list>':
     'NAME=PEER_URL pairs, separated by commas (default: this member alone)',
   '--initial-cluster-state <state>': {
@@ -233,6 +238,7 @@ function toConfig(options: ServeOptions): MemberConfig {
     peerListen,
     peerTls: tlsOf(options, 'peer-', peerListen),
     metricsListen,
+    isProfiled: options.enablePprof,
     newCluster: options.initialClusterState === 'new',
     maxRequestBytes: options.maxRequestBytes,
     maxTxnOps: options.maxTxnOps,
@@ -251,6 +257,8 @@ function toConfig(options: ServeOptions): MemberConfig {
       snapshotEntries: options.snapshotCount,
       catchUpEntries: options.snapshotCatchupEntries,
       catchUpBytes: options.snapshotCatchupBytes,
+      // The heap profile waits for the end of a compaction.
+      ...(options.enablePprof && { compactedPerTick: 10 * defaults.compactedPerTick }),
       snapshotHoldBytes: 2 * options.snapshotCatchupBytes,
     },
   };

@@ -20,6 +20,7 @@ import type { MemberConfig } from './memberConfig';
 import { hashResponse } from '../maintenance/peerHash';
 import { MembershipOperations } from './membershipOperations';
 import { quotaBytes } from '../maintenance/quota';
+import { HeapProfile } from '../metrics/heapProfile';
 import { MetricsListeners, httpEndpoints } from '../metrics/httpEndpoints';
 import { startGrpcServer, type RunningGrpcServer } from '../services';
 import { nextLeaderOf } from '../../member/membership/successor';
@@ -118,13 +119,15 @@ export class Member {
     driver.calls.handle(HASH_METHOD, (revision) => hashResponse(driver.machine, revision));
     driver.start();
     publisher.publishIfNeeded();
-    this.idleTrim = this.trimWhenIdle();
+    // A cache that is emptied between two profiles could hide a leak.
+    if (!config.isProfiled) this.idleTrim = this.trimWhenIdle();
     if (config.autoCompaction !== undefined) this.startAutoCompaction(config.autoCompaction);
     const { corruptCheckMs = 0 } = config;
     if (corruptCheckMs > 0) this.corruptionMonitor = this.startCorruptionMonitor(corruptCheckMs);
     const backend = (this.backend = this.makeBackend(config));
     const metrics = new MemberMetrics({ ...this.parts, backend });
-    const httpListener = httpEndpoints({ backend, metrics });
+    const heap = config.isProfiled ? new HeapProfile(() => this.tidy()) : undefined;
+    const httpListener = httpEndpoints({ backend, metrics, heap });
     const [firstAddress, ...alsoListen] = config.clientListen.map(({ host, port, tls }) => ({
       host,
       port,
@@ -192,6 +195,14 @@ export class Member {
       propose: (command) => driver.propose(command, () => undefined),
       logger: this.parts.logger,
     });
+  }
+
+  /** Finishes the compaction, and drops the copies in memory of what is on the disk. */
+  private async tidy(): Promise<void> {
+    const { machine } = this.driver;
+    while (machine.compactionPending) await new Promise((done) => setTimeout(done, 10));
+    const { durability } = machine;
+    if (durability) await new Promise((done) => durability.sync(done));
   }
 
   private trimWhenIdle(): IdleTrim {

@@ -17,6 +17,8 @@ export interface MemberConfig {
   readonly peerListen: readonly HostPort[];
   /** Extra addresses that serve `/metrics` and `/health`. The client port always serves both. */
   readonly metricsListen?: readonly HostPort[];
+  /** Whether `/debug/pprof/heap` is served too. Default false. */
+  readonly isProfiled?: boolean;
   /** Certificates for clients; needed when they are served with TLS. */
   readonly clientTls?: ClientTls | undefined;
   /** Certificates for connections between members, if any of them uses TLS. */

@@ -15,11 +15,14 @@ import { createServer as createTlsServer } from 'node:https';
 
 import { listenOn, type ListenAddress, type ClientTls, type Backend } from '../services';
 import { checkHealth, probes, runChecks } from './health';
+import type { HeapProfile } from './heapProfile';
 import type { MemberMetrics } from './memberMetrics';
 
 interface EndpointSource {
   readonly backend: Backend;
   readonly metrics: Pick<MemberMetrics, 'contentType' | 'text' | 'recordHealthCheck'>;
+  /** Set by `--enable-pprof`. */
+  readonly heap?: HeapProfile | undefined;
 }
 
 interface Reply {
@@ -58,6 +61,8 @@ function send(response: ServerResponse, reply: Reply, headOnly: boolean): void {
 async function handleRequest(source: EndpointSource, request: IncomingMessage): Promise<Reply> {
   const url = parseTarget(request.url ?? '/');
   if (url === undefined) return textReply(400, 'Bad Request\n');
+  if (source.heap && url.pathname === '/debug/pprof/heap')
+    return textReply(200, await source.heap.text());
   const [, endpoint = '', check, ...extra] = url.pathname.split('/');
   const route = extra.length > 0 ? undefined : routeOf(source, endpoint, check, url.searchParams);
   if (route === undefined) return textReply(404, '404 page not found\n');
