@@ -148,7 +148,11 @@ describe('the checks of service that "raft" implies', () => {
 
   it.each<[string, Edit, RegExp]>([
     ['a commit needs every node', needsAll, /^no failover: .* does not commit entry/],
-    ['only one node campaigns', onlyFirstLeads, /^no .* The majority has no leader/],
+    [
+      'nodes campaign only once',
+      [onlyFirstLeads[0], '$& if (this.term > 0) return;'],
+      /^no .* The majority has no leader/,
+    ],
     ['a lost call blocks its peer', oneCallAtOnce(''), /^no (progress|failover)/],
     [
       'later leaders never respond',
@@ -190,6 +194,7 @@ describe('the checks of service that "raft" implies', () => {
       ],
       {},
     ],
+    ['may not be meant to lead', onlyFirstLeads, oneOutage],
     ['has no leader', onlyFirstLeads, { ...oneOutage, faults: { elect: () => undefined } }],
   ])('only warn if the test may be the cause: %s', async (cause, edit, options) => {
     await runExample([edit], options);
@@ -202,15 +207,15 @@ describe('the checks of service that "raft" implies', () => {
     expect(warn.mock.calls).toEqual([[expect.stringContaining('20 elections')]]);
   });
 
-  it('fail sans-I/O nodes of which only one keeps time', async () => {
+  it('warn of sans-I/O nodes of which only one keeps time', async () => {
     const test = testOf((run) => run());
     const start: typeof test.nodes.start = (self) => ({
       ...test.nodes.start(self),
       ...(self.id > 0 && { tick: () => undefined }),
     });
     await linearizable({ ...test, ...oneOutage });
-    const stuck = linearizable({ ...test, ...oneOutage, nodes: { count: 3, start } });
-    await expect(stuck).rejects.toThrow(/^no failover: .* only node 0 was cut off/);
+    await linearizable({ ...test, ...oneOutage, nodes: { count: 3, start } });
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('only node 0 was cut off')]]);
   });
 });
 

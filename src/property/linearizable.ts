@@ -207,7 +207,7 @@ function defaultFaultsOf<State, Store>(
 
 /** Returns the checks of a Raft that the test has turned neither on nor off. */
 function serviceOf<State, Store>(
-  { model, progress, failover }: PropertyOptions<State, Store>,
+  { model, progress, failover, path }: PropertyOptions<State, Store>,
   { flags }: FaultTable<Store>,
   sizes: PlanSizes,
 ): RaftService | undefined {
@@ -217,7 +217,8 @@ function serviceOf<State, Store>(
   if (!nonBlockingModels.includes(model.name) || !(checksProgress || checksFailover))
     return undefined;
   const clients = sizes.clients + (sizes.burst ?? 0);
-  return new RaftService({ faults: flags, checksProgress, checksFailover, clients });
+  const isReplay = path !== undefined;
+  return new RaftService({ faults: flags, checksProgress, checksFailover, clients, isReplay });
 }
 
 /** Combines the options of a test in virtual time with the defaults for its kind of store. */

@@ -15,6 +15,7 @@ interface ServiceOptions {
   readonly faults: Faults<never>;
   readonly checksProgress: boolean;
   readonly checksFailover: boolean;
+  readonly isReplay: boolean;
   /** The number of clients that the test's store must expect. */
   readonly clients: number;
 }
@@ -31,7 +32,15 @@ export class RaftService {
    */
   shrinkingWaitMs = 0;
 
+  /** The nodes that were seen to campaign, in any run. */
+  private readonly candidates = new Set<number>();
+
   constructor(readonly options: ServiceOptions) {}
+
+  noteCandidates(nodes: readonly ServingNode[]): void {
+    for (const { state } of nodes)
+      if (state.isLeader || state.vote === state.id) this.candidates.add(state.id);
+  }
 
   /** Whether every correct library serves again after the faults of the plan. */
   canRecoverFrom(plan: Plan): boolean {
@@ -63,6 +72,13 @@ export class RaftService {
     const leaders = nodes.filter(({ state }) => state.isLeader);
     const [leader] = leaders.sort((left, right) => right.state.term - left.state.term);
     if (leader === undefined) {
+      this.noteCandidates(nodes);
+      // A test may have a witness, or one designated leader. A replay has no other runs to go by.
+      const passive = nodes.find(({ state }) => !this.candidates.has(state.id))?.state;
+      if (passive && !this.options.isReplay) {
+        const cause = `The majority has no leader, but node ${passive.id} may not be meant to lead`;
+        return { cause, isCertain: false };
+      }
       // A test may start its elections with a fault of its own.
       const isCertain = !Object.keys(this.options.faults).some((name) => this.isCustom(name));
       return { cause: 'The majority has no leader', isCertain };

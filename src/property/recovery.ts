@@ -156,6 +156,7 @@ export class Recovery {
     const { progress, evidence, timeoutMs, eventsMax } = this.options;
     const [service, raft] = [this.options.service!, world.raft!];
     const ids = outage?.survivors ?? this.run.memberIds();
+    service.noteCandidates(raft.servingNodes(ids));
     // Sans-I/O nodes must serve our own client after the faults, with or without `raft`.
     const isRequired = outage === undefined && progress.check !== 'none';
     if (!isRequired) this.plannedCount ??= this.run.operations.length;
