@@ -1,7 +1,4 @@
-/**
- * Overwrites one large value thousands of times. A store that bounds its Raft log in entries, not
- * bytes, keeps every copy in memory. Run it with `npm run test:chaos -- memory`.
- */
+/** Checks that memory is bounded, and does not leak. Run it with `npm run test:chaos -- memory`. */
 import { KIB, MIB } from '../src/base/helpers/sizes';
 import { withCluster } from './api';
 import { runtime, store } from './testing/store';
@@ -10,6 +7,7 @@ test(
   `no member uses more than 256 MiB of memory while 384 MiB are written ${runtime}`,
   // With Docker, `store` is an image, and Testcontainers starts a container for each member.
   withCluster({ ...store, memoryBytesMax: 256 * MIB }, async (cluster) => {
+    // A store that bounds its Raft log in entries, not bytes, keeps each of these values in memory.
     // Old revisions are compacted, so the store needs to keep only a part of the 384 MiB.
     await cluster.write({ count: 3_072, valueBytes: 128 * KIB, compactBytes: 64 * MIB });
 
@@ -19,5 +17,14 @@ test(
 
     // Every write took effect exactly once, and all members have the same data.
     await expect(cluster).toHold();
+  }),
+);
+
+test(
+  `no request, stream, lease, election or snapshot leaks memory ${runtime}`,
+  withCluster({ ...store, electionMs: 1_000, profiling: true }, async (cluster) => {
+    // This repeats each call of the API and its undoing, and counts the live objects of the leader
+    // and a follower. What still grows after a cache would be full is named, with its allocation.
+    await cluster.noLeaks();
   }),
 );

@@ -143,6 +143,11 @@ export const findingKinds = withKindNames({
     failureTitle: 'The memory of a member grew with the data written, or exceeded its limit',
     effect: 'A member can run out of memory under steady writes of large values.',
   },
+  leak: {
+    category: 'resources',
+    failureTitle: 'A member kept memory for work that had ended',
+    effect: 'The process grows for as long as this is repeated, although its data does not.',
+  },
   compactionIgnored: {
     category: 'resources',
     failureTitle: 'The store acknowledged a compaction but did not carry it out',

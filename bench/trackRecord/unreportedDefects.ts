@@ -136,6 +136,13 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'kine',
+    title: 'A deleted key that had a lease stays in memory until that lease would have expired',
+    checks: ['memory-after-much-work'],
+    alsoSeenIn: ['0.17.6'],
+    alsoSeenOn: ['SQLite'],
+  },
+  {
+    store: 'kine',
     title: 'kine cancels a watch from a future revision; etcd waits for that revision',
     checks: [],
     alsoSeenIn: ['0.17.6'],

@@ -9,6 +9,8 @@ import {
   readClusterFile,
 } from '../cluster/targets/clusterFile/clusterFile';
 import { ContainerCluster } from '../cluster/targets/containers/containerCluster';
+import { REFERENCE_IMAGE } from '../cluster/targets/containers/images';
+import { profilingSetup, type Dialect } from '../cluster/targets/profiling';
 import { probedEndpoints } from '../cluster/targets/live/endpoints';
 import { etcdProcess } from '../cluster/targets/processes/etcdProcess';
 import type { CustomApi, HelperOptions } from '../cluster/targets/customStore';
@@ -87,6 +89,11 @@ export interface StoreOptions extends Partial<CustomApi>, PortLayout {
   readonly fileCalls?: boolean;
   /** Intercepts Raft messages, for `atMessage`. Default false. */
   readonly messages?: boolean;
+  /**
+   * Makes the members serve a heap profile and keep a short log, for `noLeaks`. Default: whether
+   * the test's function names `noLeaks`.
+   */
+  readonly profiling?: boolean;
   /** Time limit for the members to start. Default 30,000 (containers: 60,000). */
   readonly readyLimitMs?: number;
 }
@@ -111,6 +118,7 @@ export const storeSchema: Schema<StoreOptions> = {
   fakeClock: 'a boolean',
   fileCalls: 'a boolean',
   messages: 'a boolean',
+  profiling: 'a boolean',
   readyLimitMs: 'a positive integer',
 };
 
@@ -205,17 +213,24 @@ export async function buildTestTarget(
   return store.users ? withUsers(buildCluster) : buildCluster();
 }
 
+export function dialectOf({ binary, image, command, cluster }: StoreOptions): Dialect {
+  if (command ?? cluster) return 'own';
+  return (binary ?? image ?? REFERENCE_IMAGE) === REFERENCE_IMAGE ? 'reference' : 'etcd';
+}
+
 function clusterOptions(store: StoreOptions) {
   noteInheritedCredentials();
   noteVariables(store.environment);
-  noteCredentials(store.flags?.map(String) ?? []);
+  const flags = store.flags?.map(String) ?? [];
+  noteCredentials(flags);
+  const profiling = store.profiling ? profilingSetup(dialectOf(store), flags, true) : undefined;
   const { electionMs = 500, disks = 'shared', fakeClock, fileCalls, ready, leader } = store;
   const noPowerReason = "power failures need the option `fileCalls: true` or `disks: 'own'`";
   const noDiskReason = "disk faults need the option `disks: 'own'`";
   return {
     memberCount: store.members ?? 3,
-    argvExtra: store.flags?.map(String) ?? [],
-    environment: store.environment ?? {},
+    argvExtra: [...flags, ...(profiling?.argv ?? [])],
+    environment: { ...profiling?.environment, ...store.environment },
     entrypoint: store.entrypoint,
     memberCommand: store.command,
     files: store.files,

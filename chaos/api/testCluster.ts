@@ -13,6 +13,7 @@ import type { MemoryOptions, Stage, WriteOptions } from '../stage';
 import {
   capabilities,
   MachineLimit,
+  TestMistake,
   unsupportedReason,
   type Capability,
   type Member,
@@ -20,7 +21,7 @@ import {
   type RunningCluster,
 } from '../cluster/targets/target';
 import { workloads, type Workload } from '../stage/workloads';
-import { requireEvidence } from '../../reports';
+import { requireEvidence, type CheckResult } from '../../reports';
 import type { EtcdClient } from '../../src/etcd/client';
 import type { History, HistoryRecorder } from '../../src/history';
 import { BULK_KEY, checkBulkWrites } from './bulkWrites';
@@ -29,6 +30,9 @@ import { checkOptions, type Schema } from '../cluster/targets/checkOptions';
 import { CustomClients } from './customClients';
 import type { Struck } from './customFault';
 import type { ClientsOptions, OwnWorkload } from './ownWorkload';
+import { checkLeaks, type LeakOptions, type OwnRoundTrip } from './leaks';
+import { resultsOf } from '../suites/leaks/outcome';
+import { dialectOf, type StoreOptions } from './store';
 import { RequestedSkip } from './skips';
 import { CrashSweep } from './sweep/crashSweep';
 import { checkSweepArguments, type SweepOptions, type SweepResult } from './sweep/options';
@@ -78,7 +82,11 @@ export class TestCluster {
   /** For each active network fault, a function that injects it again. */
   private readonly linkFaults = new Set<(cluster: RunningCluster) => Promise<void>>();
 
-  constructor(state: TestState, memoryBytesMax: number | undefined) {
+  constructor(
+    state: TestState,
+    memoryBytesMax: number | undefined,
+    private readonly store: StoreOptions,
+  ) {
     const { stage } = state;
     this.memoryCap = memoryBytesMax ? { bytesMax: memoryBytesMax } : {};
     this.state = state;
@@ -295,15 +303,36 @@ export class TestCluster {
   async boundedMemory(options: MemoryOptions = {}): Promise<void> {
     const stage = this.requireEtcdApi('boundedMemory()');
     stage.require(['ownStore', 'compaction']);
+    if (this.store.profiling && dialectOf(this.store) !== 'own')
+      throw new TestMistake('boundedMemory() needs its own test, since noLeaks() shortens the log');
     this.state.vacuity.hasOwnAssertions = true;
     const results = await this.state.step('boundedMemory()', () =>
       stage.boundedMemory({ ...this.memoryCap, ...options }),
     );
     if (results.every(({ verdict }) => verdict === 'skipped'))
       throw new MachineLimit(MEMORY_UNMEASURABLE_REASON);
-    const properties = () => Promise.resolve(requireEvidence(results));
-    const history = (): History => stage.recorder.history();
-    await assertHolds(registerSubject({}, this.state, { name: 'memory', history, properties }));
+    await this.assertPassed('memory', results);
+  }
+
+  /**
+   * Repeats a round trip that leaves the data as it was, and throws if a member keeps memory for
+   * it. `what` completes "for each", as in `'session that is closed'`.
+   *
+   * It compacts the store. Without arguments, it repeats the built-in round trips, which also
+   * replace all data. A pass prints how small a leak it could have seen.
+   */
+  async noLeaks(what?: string, roundTrip?: OwnRoundTrip, options?: LeakOptions): Promise<void> {
+    const stage = what === undefined ? this.requireEtcdApi('noLeaks()') : this.stage;
+    stage.require(['ownStore']);
+    const takesFlags = dialectOf(this.store) !== 'own';
+    if (takesFlags && !this.store.profiling)
+      throw new TestMistake('noLeaks() needs the option `profiling: true`');
+    this.state.vacuity.hasOwnAssertions = true;
+    const outcome = await this.state.step('noLeaks()', () =>
+      checkLeaks(stage, takesFlags, what, roundTrip, options),
+    );
+    await this.assertPassed('leaks', resultsOf(outcome));
+    process.stderr.write(`noLeaks(${what ?? ''}) passed with ${outcome.limits}.\n`);
   }
 
   /**
@@ -327,6 +356,12 @@ export class TestCluster {
   sometimes(name: string, holds: () => boolean | Promise<boolean>): void {
     this.state.vacuity.hasOwnAssertions = true;
     this.state.sometimes(name, holds);
+  }
+
+  private assertPassed(name: string, results: readonly CheckResult[]): Promise<void> {
+    const properties = () => Promise.resolve(requireEvidence(results));
+    const history = (): History => this.stage.recorder.history();
+    return assertHolds(registerSubject({}, this.state, { name, history, properties }));
   }
 
   private describe(processes: readonly Member[]): TestCluster['members'] {

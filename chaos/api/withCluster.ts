@@ -93,6 +93,7 @@ export function withCluster(first: ClusterOptions | TestBody, second?: TestBody)
   checkOptions('withCluster', options, schema);
   validateStoreOptions(options);
   if (typeof body !== 'function') throw new TypeError('withCluster: the test must be a function');
+  const profiling = options.profiling ?? /\.noLeaks\(/.test(String(body));
   const notRun = new TypeError(
     'withCluster returns a test function, which was not called and awaited. Pass it to the ' +
       "runner, as in test('name', withCluster(...)), or write await withCluster(...)()",
@@ -102,7 +103,7 @@ export function withCluster(first: ClusterOptions | TestBody, second?: TestBody)
   const test = function (): Promise<void> {
     // oxlint-disable-next-line prefer-rest-params
     const runner = runnerOf(test, arguments[0]);
-    const run = async (): Promise<void> => new TestRun(options, runner).run(body);
+    const run = async (): Promise<void> => new TestRun({ ...options, profiling }, runner).run(body);
     const testPromise = run().finally(exitWithParent()).finally(onFinished);
     runner.waitFor(testPromise);
     return testPromise;
@@ -179,7 +180,7 @@ class TestRun {
       state.step('the final check of the clients', () => checkAtEnd(state, isSkipped));
     const runBody = async (): Promise<void> => {
       try {
-        const cluster = new TestCluster(state, options.memoryBytesMax);
+        const cluster = new TestCluster(state, options.memoryBytesMax, options);
         await state.vacuity.observe(() => body(cluster), runner.assertionCount);
         await state.conclude();
       } catch (error) {

@@ -10,6 +10,7 @@ import { hasTag } from '../stage';
 import { scenarios, situations } from '../suites/fixed';
 import { quickMemory } from '../suites/fixed/resources/memory';
 import { quickLag } from '../suites/fixed/snapshots/lag';
+import { leakTest } from '../suites/leaks/tests';
 import { API } from '../suites/table/results';
 import { workloadNames, workloads } from '../stage/workloads';
 import { REQUESTS, SIMULATION } from './kinds/searches';
@@ -17,12 +18,14 @@ import { SITUATIONS } from './kinds/situations';
 import { WORKLOADS } from './kinds/workloads';
 
 export const partNames = [SIMULATION, API, EXPLORE, REQUESTS, SITUATIONS, WORKLOADS];
+/** This name selects the situations of the leak check. */
+export const LEAKS = leakTest.name;
 export const allWorkloadNames = [...workloadNames, API_SERVER_TEST_NAME];
 export const situationNames = situations.map(({ name }) => name);
 export const basicSituations = situations.filter((test) => hasTag(test, 'basic'));
 export const scenarioNames = scenarios.map(({ name }) => name);
 /** The tests of a full run of `verify`. */
-export const verifyNames = [...partNames, ...allWorkloadNames, ...situationNames];
+export const verifyNames = [...partNames, LEAKS, ...allWorkloadNames, ...situationNames];
 /** The tests of `verify --quick`, in the order in which they start. */
 export const quickNames = [API, REQUESTS, EXPLORE, 'kill', 'memory', 'lag'];
 export const testNames = [...new Set([...verifyNames, ...scenarioNames])];

@@ -6,10 +6,12 @@ import { EXPLORE } from '../suites/searches/explore/explore';
 import { skippedResults } from '../suites/searches/requests/results';
 import type { RunSettings } from '../stage/test';
 import { scenarios } from '../suites/fixed';
+import { leakSituations } from '../suites/leaks/tests';
 import { API } from '../suites/table/results';
 import {
   allWorkloadNames,
   basicSituations,
+  LEAKS,
   quickNames,
   quickScenarios,
   quickWork,
@@ -128,7 +130,9 @@ function withQuickRun(suite: Suite, { only = [], step = [], profile, clients }: 
 }
 
 function withFullRun(suite: Suite, flags: Selectors, simulate: Simulate): Suite {
-  const { only, profile, seeds, requestSeconds, situationSeconds } = flags;
+  const { profile, seeds, requestSeconds, situationSeconds } = flags;
+  const leakNames = leakSituations.map(({ name }) => name);
+  const only = flags.only?.flatMap((name) => (name === LEAKS ? leakNames : name));
   const has = (part: string): boolean => only?.includes(part) ?? true;
   const amountOf = (part: string, count: number, seconds?: number): Amount | undefined => {
     if (!has(part) || seconds === 0) return undefined;

@@ -46,6 +46,8 @@ export type TestVerdict =
       readonly counts: Readonly<Record<string, number>>;
       /** The event that the target could not show. It completes "no proof that". */
       readonly unproven?: string;
+      /** How small a defect it could have seen. It completes "passed with". */
+      readonly limits?: string;
     }
   | FailVerdict
   | {

@@ -1,7 +1,11 @@
 # kine on NATS JetStream: one kine server and one NATS server, both from PATH.
 name: kine on NATS
+# The leak check reads Go's profiles at the port of this name.
+ports: [pprof]
+environment:
+  KINE_METRICS_ENABLE_PROFILING: 'true'
 command: >-
-  kine --listen-address 127.0.0.1:{port} --metrics-bind-address 0
+  kine --listen-address 127.0.0.1:{port} --metrics-bind-address 127.0.0.1:{ports.pprof}
   --endpoint 'nats://127.0.0.1:{nats.port}?noEmbed'
 companions:
   nats:

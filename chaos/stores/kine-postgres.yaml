@@ -4,8 +4,12 @@ name: kine on PostgreSQL
 members: 2
 # Two servers that create the tables at the same time can both crash.
 oneByOne: true
+# The leak check reads Go's profiles at the port of this name.
+ports: [pprof]
+environment:
+  KINE_METRICS_ENABLE_PROFILING: 'true'
 command: >-
-  kine --listen-address 127.0.0.1:{port} --metrics-bind-address 0
+  kine --listen-address 127.0.0.1:{port} --metrics-bind-address 127.0.0.1:{ports.pprof}
   --endpoint 'postgres://postgres@127.0.0.1:{postgres.port}/kine?sslmode=disable'
 companions:
   postgres:

@@ -74,11 +74,21 @@ if (hasProc()) {
   beyondSample(test)(
     'memory.chaos.ts detects a store that keeps its whole log in memory',
     async () => {
-      const output = await failureOn('keepsEveryEntryInMemory', 'chaos/memory.chaos.ts');
+      const output = await failureOn(
+        'keepsEveryEntryInMemory',
+        'chaos/memory.chaos.ts',
+        '-t',
+        'MiB',
+      );
       expect(output).toMatch(/\d+ MiB written +\d+ MiB of memory/);
     },
   );
 } else it.todo('skipped: needs Linux');
+
+beyondSample(test)('memory.chaos.ts names a leak of one object for each put', async () => {
+  const output = await failureOn('remembersEveryPut', 'chaos/memory.chaos.ts', '-t', 'leaks');
+  expect(output).toMatch(/keep \d+ bytes for each key that is written and\s+deleted/);
+});
 
 describe('without a Docker engine', () => {
   const noEngine = { DOCKER_HOST: `unix://${join(OUT_DIR, 'missing.sock')}` };

@@ -76,6 +76,10 @@ const defects = {
       leases.restored = () => undefined;
     });
   },
+  remembersEveryPut() {
+    const puts = [];
+    beforePut(({ kind }) => void puts.push({ kind }));
+  },
   keepsEveryEntryInMemory() {
     const log = [];
     beforePut(({ request }) => void log.push(Buffer.from(request.value)));

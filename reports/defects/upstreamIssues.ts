@@ -10,6 +10,7 @@ import { FIRST_WITHOUT_PREVIOUS } from '../../models/rules/missingPrevious';
 import { accessIssues } from './accessIssues';
 import { generatedSymptoms } from './generatedSymptoms';
 import { kineIssues } from './kineIssues';
+import { leakIssues } from './leakIssues';
 import { leaseIssues } from './leaseIssues';
 import { namedDefects } from './namedDefects';
 import { requestCrash, requestIssues } from './requestIssues';
@@ -258,14 +259,7 @@ const issues: readonly UpstreamIssue[] = [
     isSentByKubernetes: true,
     fixedIn: ['3.4.25', '3.5.8'],
   },
-  {
-    id: 'etcd-io/etcd#18704',
-    formerId: 'etcd-io/etcd#18784',
-    title: 'Abandoned watch streams leak goroutines',
-    checks: ['abandoned-watch-streams'],
-    trigger: 'client',
-    fixedIn: ['3.4.35', '3.5.17'],
-  },
+  ...leakIssues,
   {
     id: 'etcd-io/etcd#22134',
     formerId: 'etcd-io/etcd#22167',

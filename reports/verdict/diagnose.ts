@@ -141,7 +141,8 @@ function causeOf(
     signature,
     harm: finding.category,
     finding,
-    title: issue?.title ?? headlineOf(finding),
+    // The title of a leak has its measured size, which that of an issue lacks.
+    title: issue && finding.kind !== findingKinds.leak.kind ? issue.title : headlineOf(finding),
     seen: finding.observed,
     when: describeTiming(finding),
     effect: describeEffect(measured),

@@ -9,6 +9,7 @@ import { MemberProbe } from './memberProbe';
 import { whyExited } from './logs/exitReason';
 import { maskLog } from './logs/logFiles';
 import { MemberProcess } from './processes/memberProcess';
+import type { Environment } from './processes/programEnvironment';
 
 const NAME = 'grpc-proxy';
 const READY_LIMIT_MS = 30_000;
@@ -28,12 +29,28 @@ interface ProxyOptions {
   readonly member?: Member;
   /** More flags. A cluster with TLS needs those for certificates. Default none. */
   readonly flags?: readonly string[];
+  readonly environment?: Environment;
+}
+
+interface RunningProxy extends AsyncDisposable {
+  readonly unit: MemberProcess;
+  readonly url: string;
+  /** The name of the member behind it. */
+  readonly member: string;
 }
 
 export async function startProxy(
   running: RunningCluster,
-  { command, signal, member = running.members()[0]!, flags = [] }: ProxyOptions,
+  options: ProxyOptions,
 ): Promise<RunningCluster> {
+  return withProxy(running, await launchProxy(running, options));
+}
+
+/** Starts a proxy beside the cluster, whose members keep their URLs. */
+export async function launchProxy(
+  running: RunningCluster,
+  { command, signal, member = running.members()[0]!, flags = [], environment = {} }: ProxyOptions,
+): Promise<RunningProxy> {
   const { tls } = running.access;
   running.transcript?.endAt('the gRPC proxy');
   const logFile = join(dirname(running.log(member.name)!), `${NAME}.log`);
@@ -51,7 +68,7 @@ export async function startProxy(
       `--data-dir=${marker}`,
       ...flags,
     ];
-    const unit = new MemberProcess({ name: NAME, command, argv, environment: {}, marker, logFile });
+    const unit = new MemberProcess({ name: NAME, command, argv, environment, marker, logFile });
     await unit.start();
     using probe = new MemberProbe(clientUrl, tls && { tls });
     const hasSettled = async () => unit.state === 'down' || (await probe.status());
@@ -61,26 +78,24 @@ export async function startProxy(
       await unit.killUnlessDown();
       throw error;
     }
-    if (unit.state !== 'down') return withProxy(running, unit, { ...member, clientUrl });
+    const stop = (): Promise<void> => unit.killUnlessDown().then(() => maskLog(logFile));
+    if (unit.state !== 'down')
+      return { unit, url: clientUrl, member: member.name, [Symbol.asyncDispose]: stop };
     if (attempt < START_ATTEMPTS_MAX) continue;
     const reason = whyExited(unit.logTail());
     throw new TargetError('notCapable', `${command} ${NAME} does not start: ${reason}`);
   }
 }
 
-function withProxy(
-  running: RunningCluster,
-  unit: MemberProcess,
-  { name: proxied, clientUrl }: Member,
-): RunningCluster {
+function withProxy(running: RunningCluster, proxy: RunningProxy): RunningCluster {
+  const { unit, url: clientUrl, member: proxied } = proxy;
   return withOverrides(running, {
     members: () =>
       running.members().map((one) => (one.name === proxied ? { ...one, clientUrl } : one)),
     unexpectedExits: () => [...running.unexpectedExits(), ...unit.unexpectedExits],
     log: (name) => (name === NAME ? unit.logFile : running.log(name)),
     [Symbol.asyncDispose]: async () => {
-      await unit.killUnlessDown();
-      maskLog(unit.logFile);
+      await proxy[Symbol.asyncDispose]();
       await running[Symbol.asyncDispose]();
     },
   });

@@ -27,6 +27,7 @@ import { behindGrpcProxy } from './grpcProxy';
 import { flagsOf } from './memberSetup';
 import type { Environment } from './processes/programEnvironment';
 import { referenceProcess } from './processes/referenceProcess';
+import { profilingSetup, type Dialect } from './profiling';
 import { withUsers } from './users';
 
 export type MemberRuntime = 'process' | 'container';
@@ -101,6 +102,8 @@ export interface TargetOptions extends VersionedOptions, Pick<EtcdProcessOptions
   readonly quickChanges?: boolean;
   /** Whether clients reach the first member through etcd's gRPC proxy. Default false. */
   readonly grpcProxy?: boolean;
+  /** Whether the members are set up for the leak check, which adds its own users. Default false. */
+  readonly profiling?: boolean;
   /** More flags for each member, from the target's `flagChoices`. Default none. */
   readonly flags?: readonly string[];
 }
@@ -110,11 +113,23 @@ export function withoutUsers(choice: TargetChoice): TargetChoice {
   return 'auth' in choice ? { ...choice, auth: false } : choice;
 }
 
+const dialects: Readonly<Record<TargetChoice['kind'], Dialect>> = {
+  reference: 'reference',
+  etcd: 'etcd',
+  image: 'etcd',
+  cluster: 'own',
+  endpoints: 'own',
+};
+
+function ownFlagsOf(choice: TargetChoice): readonly string[] {
+  if (choice.kind === 'etcd') return choice.flags ?? [];
+  return choice.kind === 'image' ? (choice.entrypoint ?? []) : [];
+}
+
 /** A worker process learns the secrets of its run only from the target. */
 function noteSecretsOf(choice: TargetChoice): void {
   noteInheritedCredentials();
-  if (choice.kind === 'etcd') noteCredentials(choice.flags ?? []);
-  if (choice.kind === 'image') noteCredentials(choice.entrypoint ?? []);
+  noteCredentials(ownFlagsOf(choice));
   if (choice.kind !== 'endpoints') noteVariables(choice.environment);
   else if (choice.user) noteSecret({ name: choice.user.name, value: choice.user.password });
 }
@@ -131,7 +146,7 @@ export async function makeTarget(
     const { coverage, ...plain } = choice;
     return withCoverage(await makeTarget(plain, directory, options, signal), coverage);
   }
-  const hasUsers = 'auth' in choice && choice.auth === true;
+  const hasUsers = 'auth' in choice && choice.auth === true && !options.profiling;
   if (hasUsers)
     return withUsers((access) => buildTarget(choice, directory, { ...options, access }, signal));
   const { grpcProxy = false, ...others } = options;
@@ -151,7 +166,11 @@ async function buildTarget(
   // Use cheap password hashes with auth: clients log in again after restarts, which is slow.
   const { cheapHashes = options.access !== undefined, progressSeconds, leaseCheckpoints } = options;
   const heartbeatMs = electionMs && electionMs / electionTicks;
+  const profiling = options.profiling
+    ? profilingSetup(dialects[choice.kind], ownFlagsOf(choice), false)
+    : undefined;
   const environment = {
+    ...profiling?.environment,
     ...(options.cheapStarts && { GOGC: process.env['GOGC'] ?? '400' }),
     ...(options.oneCore && { GOMAXPROCS: '1' }),
     ...('environment' in choice && choice.environment),
@@ -162,6 +181,7 @@ async function buildTarget(
     ...flagsOf({ 'snapshot-count': snapshotCount, 'quota-backend-bytes': quotaBytes }),
     ...(options.quickChanges ? ['--strict-reconfig-check=false'] : []),
     ...flags,
+    ...(profiling?.argv ?? []),
   ];
   if (choice.kind === 'reference') {
     const cost = cheapHashes ? 4 : undefined;

@@ -22,8 +22,7 @@ import { permissionSituations } from '../searches/permissions/permissions';
 import { withAftermathChecks } from './resources/aftermath';
 import { costSituations } from './resources/costs';
 import { easegress } from './resources/easegress';
-import { memoryLeakSituation } from './resources/heldMemory';
-import { leftoverSituations } from './resources/leftovers';
+import { leakSituations } from '../leaks/tests';
 import { memoryScenario } from './resources/memory';
 import { savedSituations } from '../harness/savedPlans';
 import type { Scenario } from '../harness/scenario';
@@ -58,12 +57,11 @@ export const situations: readonly Situation[] = [
   ...outsiderSituations,
   listsUnderFaults,
   ...longLifeSituations.map(withAftermathChecks),
-  ...leftoverSituations,
   ...pairSituations,
   ...permissionSituations,
   eventsBesideReads,
   ...costSituations,
-  withAftermathChecks(memoryLeakSituation()),
+  ...leakSituations,
 ];
 
 /** All scenarios. The timed ones run first, each group in this order. */

@@ -310,7 +310,7 @@ function leftOutResult(
   return { ...skipped({ id: 'situations/left-out', title }, reasons.join('; '), summary), notRun };
 }
 
-/** A pass has a reason only if the target could not show the event of its test. */
+/** A pass has a reason only if it lacks the proof of an event, or has a detection limit. */
 function unprovenNotes(results: readonly CheckResult[]): readonly string[] {
   const unproven = results.filter(({ verdict, reason }) => verdict === 'ok' && reason);
   return [...groupBy(unproven, ({ reason }) => reason)].map(([reason, group]) => {

@@ -66,10 +66,8 @@ export function situationResults(
   };
   const evidence = { seconds: secondsOf(runs), ...(Object.keys(counts).length > 0 && { counts }) };
   if (judgement.verdict === 'ok') {
-    const { unproven } = judgement;
-    return [
-      { ...passed(check, evidence), ...(unproven && { reason: `no proof that ${unproven}` }) },
-    ];
+    const { unproven, limits: reason = unproven && `no proof that ${unproven}` } = judgement;
+    return [{ ...passed(check, evidence), ...(reason && { reason }) }];
   }
   const reason = 'reason' in judgement ? judgement.reason : '';
   if (judgement.verdict === 'skipped') return [skipped(check, reason)];

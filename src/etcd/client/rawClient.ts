@@ -1,8 +1,8 @@
 /**
  * Sends any call of the schema exactly as it is given, by gRPC or through the JSON gateway.
  *
- * A record takes tens of thousands of calls, and grpc-js would double its CPU time. None of them
- * needs more than one request on a stream of HTTP/2, so they are framed here.
+ * A record takes tens of thousands of calls, and grpc-js would double its CPU time. They are
+ * therefore framed here.
  */
 import { Agent } from 'node:http';
 import { Agent as SecureAgent } from 'node:https';
@@ -22,6 +22,15 @@ export interface RawCall extends WireCall {
   hasEnded: boolean;
   /** Abandons the call, which keeps what it has received and gets no error. */
   cancel(): void;
+}
+
+/** A call by gRPC, whose requests are sent one by one. */
+export interface RawStream extends RawCall {
+  send(request: string): void;
+  /** Resolves once the condition is true after a response, or the call has ended. */
+  until(condition: () => boolean): Promise<void>;
+  /** Stops reading, like a slow client. */
+  pause(): void;
 }
 
 export interface RawOptions {
@@ -53,12 +62,14 @@ export class RawClient implements Disposable {
 
   /** `request` is in protobuf's JSON form. */
   start(name: string, request: string, options: RawOptions): RawCall {
-    const rpc = allRpcs.get(name)!;
-    const call = { rpc: name, messages: [], hasEnded: false };
-    const { ended, cancel } = options.viaGateway
-      ? this.post(call, rpc, request, options)
-      : this.stream(call, rpc, request, options);
-    return Object.assign(call, { cancel, ended: ended.then(() => (call.hasEnded = true)) });
+    if (options.viaGateway) return callOf(name, (...own) => this.post(...own, request, options));
+    const stream = this.open(name, options);
+    stream.send(request);
+    return stream;
+  }
+
+  open(name: string, options: RawOptions): RawStream {
+    return callOf(name, (...own) => this.stream(...own, options));
   }
 
   [Symbol.dispose](): void {
@@ -74,7 +85,7 @@ export class RawClient implements Disposable {
     return this.session.on('error', () => undefined);
   }
 
-  private stream(call: WireCall, rpc: Rpc, request: string, { token, timeoutMs }: RawOptions) {
+  private stream(call: WireCall, rpc: Rpc, { token, timeoutMs }: RawOptions) {
     const headers = { 'content-type': 'application/grpc', te: 'trailers', token };
     const stream = this.connected().request({ ':method': 'POST', ':path': rpc.path, ...headers });
     let resolve: (() => void) | undefined;
@@ -95,6 +106,7 @@ export class RawClient implements Disposable {
       else if (Number(trailers[':status']) === 404) end(Status.UNIMPLEMENTED, 'not found');
       else end(Status.UNAVAILABLE, 'the stream has ended without a status');
     };
+    let onResponse: (() => void) | undefined;
     let unread: Buffer = Buffer.alloc(0);
     stream.on('data', (chunk: Buffer) => {
       try {
@@ -102,18 +114,23 @@ export class RawClient implements Disposable {
       } catch {
         end(Status.INTERNAL, 'the response cannot be decoded');
       }
+      onResponse?.();
     });
     for (const event of ['response', 'trailers'])
       stream.on(event, (own: IncomingHttpHeaders) => (trailers = own));
     for (const event of ['end', 'error', 'close']) stream.on(event, onEnd);
-    const frame = Buffer.concat([
-      Buffer.alloc(PREFIX_BYTES),
-      encodeJson(rpc.input, JSON.parse(request)),
-    ]);
-    frame.writeUInt32BE(frame.length - PREFIX_BYTES, 1);
-    if (rpc.methodKind === 'bidi_streaming') stream.write(frame);
-    else stream.end(frame);
-    return { ended, cancel: () => end() };
+    const write = rpc.methodKind === 'bidi_streaming' ? 'write' : 'end';
+    const until = async (condition: () => boolean): Promise<void> => {
+      while (resolve !== undefined && !condition())
+        await Promise.race([ended, new Promise<void>((own) => (onResponse = own))]);
+    };
+    return {
+      ended,
+      until,
+      send: (request: string) => void stream[write](frameOf(rpc, request)),
+      pause: () => void stream.pause(),
+      cancel: () => end(),
+    };
   }
 
   private post(call: WireCall, rpc: Rpc, body: string, { token, timeoutMs }: RawOptions) {
@@ -139,6 +156,22 @@ export class RawClient implements Disposable {
     );
     return { ended, cancel: () => stop.abort() };
   }
+}
+
+function callOf<Transport extends Pick<RawCall, 'ended' | 'cancel'>>(
+  name: string,
+  begin: (call: WireCall, rpc: Rpc) => Transport,
+): RawCall & Transport {
+  const call = { rpc: name, messages: [], hasEnded: false };
+  const transport = begin(call, allRpcs.get(name)!);
+  const ended = transport.ended.then(() => (call.hasEnded = true));
+  return Object.assign(call, transport, { ended });
+}
+
+function frameOf({ input }: Rpc, request: string): Buffer {
+  const frame = Buffer.concat([Buffer.alloc(PREFIX_BYTES), encodeJson(input, JSON.parse(request))]);
+  frame.writeUInt32BE(frame.length - PREFIX_BYTES, 1);
+  return frame;
 }
 
 /** Adds the complete messages to a call, and returns the bytes after them. */

@@ -94,6 +94,7 @@ export function builtInCheckIds(): readonly string[] {
   const searches = checksDeclaredIn(
     'chaos/plans/search/results.ts',
     'chaos/plans/ledger/sweeps.ts',
+    'chaos/suites/leaks/outcome.ts',
   );
   const checks = [...historyChecks(), ...memberChecks(), ...requestChecks(), ...searches];
   // The rows of the conformance table share the check `api/behaviours`.

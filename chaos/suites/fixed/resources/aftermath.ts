@@ -23,12 +23,12 @@ const leftBehind: FindingKind = {
   category: 'resources',
 };
 
-/** Returns the gauges that `isWrong` rejects, as text, once they have stopped recovering. */
-export async function unrecoveredGauges(
+/** Returns the gauges that are too high or too low, as text, once they have stopped recovering. */
+async function unrecoveredGauges(
   stage: Stage,
   endpoint: number,
   before: Gauges,
-  isWrong: (name: string, growth: number) => boolean,
+  floor: number,
 ): Promise<string | undefined> {
   let lowestSum = Infinity;
   const control = new Control(stage.cluster.access.latency?.ms);
@@ -36,9 +36,7 @@ export async function unrecoveredGauges(
   for (let waitMs = pauseMs.first; ; waitMs = Math.min(pauseMs.longest, 2 * waitMs)) {
     const now = await control.run(() => gaugesOf(stage, endpoint));
     const growthOf = (name: string): number => now.get(name)! - before.get(name)!;
-    const wrong = [...now.keys()].filter(
-      (name) => before.has(name) && isWrong(name, growthOf(name)),
-    );
+    const wrong = watchGauges.filter((name) => growthOf(name) > 0 || now.get(name)! < floor);
     if (wrong.length === 0) return undefined;
     const sum = wrong.reduce((total, name) => total + Math.abs(growthOf(name)), 0);
     if (sum < 0.9 * lowestSum) {
@@ -55,6 +53,15 @@ export async function unrecoveredGauges(
 
 /** Adds the end-of-test checks to a test that closes all its watches before it returns. */
 export function withAftermathChecks(situation: Situation): Situation {
+  return withGaugeChecks(situation, -Infinity, { kind: leftBehind });
+}
+
+/** A gauge must also not fall below `floor`. The details describe the failure of a gauge. */
+export function withGaugeChecks(
+  situation: Situation,
+  floor: number,
+  details: Pick<FailVerdict, 'kind' | 'title'>,
+): Situation {
   const run: Situation['run'] = async (stage, context) => {
     const baselines = await Promise.all(
       stage.names.map((_, endpoint) => gaugesOf(stage, endpoint).catch(unlessUnsupported)),
@@ -63,15 +70,12 @@ export function withAftermathChecks(situation: Situation): Situation {
     if (verdict.verdict === 'fail') return verdict;
     const failure = firstResult(auditsByStage.get(stage) ?? [], (audit) => audit.firstFailure());
     if (failure !== undefined || verdict.verdict !== 'ok') return failure ?? verdict;
-    const isLeak = (name: string, growth: number) => growth > 0 && watchGauges.includes(name);
     for (const [endpoint, before] of baselines.entries()) {
       if (before === undefined) continue;
-      const leak = await unrecoveredGauges(stage, endpoint, before, isLeak).catch(
-        unlessUnsupported,
-      );
+      const leak = await unrecoveredGauges(stage, endpoint, before, floor).catch(unlessUnsupported);
       if (leak === undefined) continue;
       const actual = `${stage.names[endpoint]} reports ${leak}`;
-      return violation(actual, 'the earlier values', { kind: leftBehind });
+      return violation(actual, 'the earlier values', details);
     }
     return verdict;
   };

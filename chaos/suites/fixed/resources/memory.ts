@@ -9,6 +9,7 @@ import { logCause, MEMORY_UNMEASURABLE_REASON } from '../../../stage/checks/memo
 import type { Stage } from '../../../stage';
 import { inMemoryLogOf } from '../../../stage/memory';
 import { scenarioOf, type LongTest, type Scenario } from '../../harness/scenario';
+import { leakTest } from '../../leaks/tests';
 import { MIB } from '../../../../src/base/helpers/sizes';
 
 const SNAPSHOT_COUNT = 100;
@@ -76,4 +77,7 @@ export const quickMemory: Scenario = scenarioOf({
   run: (stage) => stage.boundedMemory({ isShort: true }),
 });
 
-export const memoryScenario: Scenario = { ...scenarioOf(growthTest, sizeTest), memberMiB: 2545 };
+export const memoryScenario: Scenario = {
+  ...scenarioOf(growthTest, sizeTest, leakTest),
+  memberMiB: 2545,
+};

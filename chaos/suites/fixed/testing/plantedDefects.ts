@@ -367,5 +367,5 @@ export const ownTests: Readonly<Record<string, string>> = {
   'reads-at-a-cut-off-member': 'members/outsiders.system.test.ts',
   'member-lists-under-faults': 'members/outsiders.system.test.ts',
   'one-key-of-many': 'resources/costs.system.test.ts',
-  'memory-after-much-work': 'resources/costs.system.test.ts',
+  'memory-after-much-work': '../leaks/leaks.system.test.ts',
 };

@@ -1,0 +1,93 @@
+/** Runs the built-in round trips on a cluster: each script at each process, and then the faults. */
+import { launchProxy } from '../../cluster/targets/grpcProxy';
+import { goProfiling } from '../../cluster/targets/profiling';
+import { inParallel, unlessUnsupported, Unsupported, type Stage } from '../../stage';
+import { CallTrips } from './callTrips';
+import { ClusterSampler, CONCURRENCY, RETAINED_REVISIONS } from './clusterSampler';
+import { FaultTrips } from './faultTrips';
+import type { Role } from './meters';
+import { outcomeOf, type LeakOutcome } from './outcome';
+import { newKey, Port } from './port';
+import { clientScripts, createAndDelete, type Script } from './scripts';
+import type { RoundTrip } from './search';
+import { leftWhileCompacted, unreadStreams, watchScripts } from './watchScripts';
+
+export interface LeakScope {
+  readonly scripts: readonly Script[];
+  /** Whether it also has the record's calls, the faults and the proxy. */
+  readonly isBroad: boolean;
+  /** A leak on a common path shows in every round trip, and each proof takes many seconds. */
+  readonly leaksMax: number;
+}
+
+/** One thread and fewer collections make each request cheaper. */
+const proxyEnvironment = { ...goProfiling, GOMAXPROCS: '1', GOGC: '400' };
+
+export const generalScope: LeakScope = {
+  scripts: [...clientScripts, ...watchScripts],
+  isBroad: true,
+  leaksMax: 8,
+};
+
+export const wholeScope: LeakScope = {
+  ...generalScope,
+  scripts: [...generalScope.scripts, leftWhileCompacted, unreadStreams],
+};
+
+/** Some scripts need a compacted revision, and some stores compact only old ones. */
+function ageRevisions(port: Port): Promise<void> {
+  return inParallel(RETAINED_REVISIONS / 2, CONCURRENCY, () => createAndDelete(port, newKey()));
+}
+
+/** A store that keeps a key, as kine does when its lease is revoked, would seem to leak. */
+async function isRoundTrip(script: Script, { stage, url }: Port): Promise<boolean> {
+  using port = new Port(stage, url);
+  const keysBefore = await port.countNewKeys();
+  await script.repeat(port, 2);
+  return (await port.countNewKeys()) <= keysBefore;
+}
+
+/** It replaces all keys, leases and users of the cluster. */
+export async function findLeaks(
+  stage: Stage,
+  { scripts, isBroad, leaksMax }: LeakScope,
+  hasShortLog: boolean,
+): Promise<LeakOutcome> {
+  const { cluster, signal } = stage;
+  if (cluster.access.login) throw new Unsupported('the leak check needs a store without users');
+  const sampler = await ClusterSampler.open(stage, hasShortLog);
+  const [firstRole, member] = [...sampler.processes][0]!;
+  const profiled = { signal, member, flags: ['--enable-pprof'], environment: proxyEnvironment };
+  await using proxy =
+    isBroad && cluster.capabilities.has('grpcProxy')
+      ? await launchProxy(cluster, { ...cluster.program!(member.name), ...profiled })
+      : undefined;
+  if (proxy)
+    await sampler.add('proxy', () => ({ ...member, clientUrl: proxy.url, pid: proxy.unit.pid }));
+  using admin = new Port(stage, member.clientUrl);
+  const ports = new Map(
+    [...sampler.processes].map(([role, { clientUrl }]) => [role, new Port(stage, clientUrl)]),
+  );
+  try {
+    await ageRevisions(admin).catch(unlessUnsupported);
+    const calls = await CallTrips.create(admin);
+    const ofCalls = isBroad ? await calls.scripts() : [];
+    const supported = ofCalls.filter(({ proofCount }) => !proofCount);
+    for (const script of scripts)
+      if (await isRoundTrip(script, admin).catch(unlessUnsupported)) supported.push(script);
+    if (supported.length === 0) throw new Unsupported('the store rejects these requests');
+    const orFirst = (way: Role): Role => (ports.has(way) ? way : firstRole);
+    const tripsOf = (script: Script): readonly RoundTrip[] =>
+      [...new Set(script.ways.map(orFirst))].map((way): RoundTrip => {
+        return { ...script, way, repeat: (count) => script.repeat(ports.get(way)!, count) };
+      });
+    // A store may hold on to its log after a slow call, so no round trip with many writes follows.
+    const slowCalls = ofCalls.filter(({ proofCount }) => proofCount).flatMap(tripsOf);
+    const slow = isBroad ? new FaultTrips(stage, sampler, ports).around(slowCalls) : [];
+    const trips = [...supported.flatMap(tripsOf), ...slow];
+    const leftOut = scripts.filter((script) => !supported.includes(script)).map(({ id }) => id);
+    return await outcomeOf(sampler, trips, leaksMax, leftOut);
+  } finally {
+    for (const port of ports.values()) port[Symbol.dispose]();
+  }
+}

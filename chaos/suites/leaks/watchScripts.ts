@@ -1,0 +1,162 @@
+/** The round trips of watches, and of streams that stay open. */
+import type { WatchResponse } from '../../../src/api';
+import type { RawStream } from '../../../src/etcd/client/rawClient';
+import { inParallel, Unsupported } from '../../stage';
+import { pause, withTimeout } from '../../time/wait';
+import type { Json } from '../record/calls/forms';
+import { base64 } from '../record/calls/samples';
+import { CONCURRENCY } from './clusterSampler';
+import { newId, newKey, Port } from './port';
+import { batched, counts, createAndDelete, times, type Script } from './scripts';
+
+const ways = ['follower', 'proxy'] as const;
+const watchOptions = { prev_kv: true, progress_notify: true, fragment: true };
+/** A store that sends no response to a watch for this long lacks that part of the API. */
+const RESPONSE_LIMIT_MS = 15_000;
+/** etcd cancels 512 compacted watches in each of its passes, of which it makes ten a second. */
+const WATCHES_AT_ONCE = 500;
+/** This is more than the 128 responses that etcd queues for a stream. */
+const WATCHES_PER_STREAM = 150;
+const LARGE_VALUE = base64('x'.repeat(10_000));
+
+/** Waits for responses of one kind, and returns the ids of their watches. */
+async function receive(
+  stream: RawStream,
+  kind: 'created' | 'canceled',
+  count: number,
+): Promise<readonly string[]> {
+  const matching = () => (stream.messages as WatchResponse[]).filter((one) => one[kind]);
+  const arrival = stream.until(() => matching().length >= count);
+  for (let seen = -1; seen < matching().length && matching().length < count;) {
+    seen = matching().length;
+    await withTimeout(RESPONSE_LIMIT_MS, 'a watch', arrival).catch(() => undefined);
+  }
+  if (matching().length < count) throw new Unsupported(`a watch was not ${kind}`);
+  return matching().map(({ watchId }) => String(watchId));
+}
+
+function create(stream: RawStream, requests: readonly Json[]): Promise<readonly string[]> {
+  stream.messages = [];
+  for (const request of requests)
+    stream.send(JSON.stringify({ create_request: { ...watchOptions, ...request } }));
+  return receive(stream, 'created', requests.length);
+}
+
+function cancel(stream: RawStream, ids: readonly string[]): void {
+  for (const id of ids) stream.send(JSON.stringify({ cancel_request: { watch_id: id } }));
+}
+
+function compacted(): Json {
+  return { key: newKey(), start_revision: 1 };
+}
+
+async function cancelAfterEvents(port: Port, size: number): Promise<void> {
+  const [stream, key] = [await port.lastingStream('canceled', 'Watch'), newKey()];
+  const ranges = times(size / 2, () => ({ key, range_end: newKey() }));
+  const ids = await create(stream, [...ranges, ...times(size / 2, () => ({ key: newKey() }))]);
+  await createAndDelete(port, key);
+  cancel(stream, ids);
+  await receive(stream, 'canceled', size);
+}
+
+async function watchCompacted(port: Port, size: number): Promise<void> {
+  const stream = await port.lastingStream('compacted', 'Watch');
+  await create(stream, times(size, compacted));
+  // A proxy may lose a few of these responses, which is for the checks of watches to report.
+  await receive(stream, 'canceled', size / 2);
+  await Promise.race([stream.until(() => stream.messages.length >= 2 * size), pause(300)]);
+}
+
+/** The watch is never canceled, since that would free what its events have left. */
+async function sendEvents(port: Port, count: number): Promise<void> {
+  const range = { key: base64('w/'), range_end: base64('w0'), prev_kv: false };
+  const stream = await port.lastingStream('events', 'Watch', (own) => create(own, [range]));
+  await inParallel(count, CONCURRENCY, () => createAndDelete(port, base64(`w/${newId()}`)));
+  stream.messages = [];
+}
+
+/** Overwrites a key whose events go to a stream that nobody reads. Their queue needs a limit. */
+function stalled(rpc: string, key: string, request: Json): Script {
+  const repeat = async (port: Port, count: number): Promise<void> => {
+    const put = (value: string) => port.ask('Put', { key, value });
+    await port.lastingStream(`stalled ${rpc}`, rpc, async (stream) => {
+      await put(key);
+      stream.send(JSON.stringify(request));
+      const hasResponded = (): boolean => stream.hasEnded || stream.messages.length > 0;
+      await port.stage.becomesTrue(RESPONSE_LIMIT_MS, hasResponded);
+      if (stream.messages.length === 0) throw new Unsupported(`${rpc} is not served`);
+      stream.pause();
+      // These values fill the buffers of the connection.
+      await inParallel(CONCURRENCY, CONCURRENCY, () => put(LARGE_VALUE));
+    });
+    await inParallel(count, CONCURRENCY, () => put(key));
+  };
+  const what = `event that the client of its ${rpc} stream does not read`;
+  return { id: `stalled-${rpc}`, what, ways: ['follower'], ...counts.rare, repeat };
+}
+
+async function leaveUnread(port: Port, size: number): Promise<void> {
+  using own = new Port(port.stage, port.url);
+  const key = newKey();
+  const streams = times(size, () => own.open('Watch'));
+  const requests = times(WATCHES_PER_STREAM, () => ({ key }));
+  const ids = await Promise.all(streams.map((stream) => create(stream, requests)));
+  for (const stream of streams) stream.pause();
+  await createAndDelete(port, key, LARGE_VALUE);
+  // The store needs a moment for each of these steps, and nothing that we read could show its end.
+  await port.stage.sleep(100);
+  for (const [i, stream] of streams.entries()) cancel(stream, ids[i]!);
+  await port.stage.sleep(100);
+}
+
+async function leaveCompacted({ stage, url }: Port, size: number): Promise<void> {
+  using own = new Port(stage, url);
+  await inParallel(size, size, async (i) => {
+    const stream = own.open('Watch');
+    await create(stream, times(4, compacted));
+    await receive(stream, 'canceled', i % 4);
+    stream.cancel();
+  });
+}
+
+export const watchScripts: readonly Script[] = [
+  {
+    id: 'canceled-watch',
+    what: 'watch that is created and canceled on a stream that stays open',
+    ...counts.usual,
+    ways,
+    repeat: batched(cancelAfterEvents, 100),
+  },
+  {
+    id: 'event',
+    what: 'key whose creation and deletion are sent to a watch',
+    ...counts.rare,
+    ways,
+    repeat: sendEvents,
+  },
+  {
+    id: 'compacted-watch',
+    what: 'watch that is canceled as compacted, while its stream stays open',
+    ...counts.usual,
+    ways,
+    repeat: batched(watchCompacted, WATCHES_AT_ONCE),
+  },
+  stalled('Watch', base64('s'), { create_request: { key: base64('s') } }),
+  stalled('Observe', base64('o/1'), { name: base64('o') }),
+];
+
+export const unreadStreams: Script = {
+  id: 'abandoned-watch-streams',
+  what: 'watch stream that is abandoned with unread responses',
+  ...counts.slow,
+  ways: ['leader'],
+  repeat: leaveUnread,
+};
+
+export const leftWhileCompacted: Script = {
+  id: 'late-watches-that-are-left',
+  what: 'stream that is closed while its watches are being canceled as compacted',
+  ...counts.rare,
+  ways: ['leader'],
+  repeat: batched(leaveCompacted, 100),
+};
