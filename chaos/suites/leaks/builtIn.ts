@@ -77,16 +77,27 @@ export async function findLeaks(
       if (await isRoundTrip(script, admin).catch(unlessUnsupported)) supported.push(script);
     if (supported.length === 0) throw new Unsupported('the store rejects these requests');
     const orFirst = (way: Role): Role => (ports.has(way) ? way : firstRole);
+    let proxyFailure: string | undefined;
+    // A proxy that crashes or hangs leaves the check incomplete, but the members are still checked.
+    const repeatAt = (way: Role, script: Script, count: number): Promise<unknown> =>
+      way !== 'proxy' || proxyFailure
+        ? script.repeat(ports.get(way === 'proxy' ? firstRole : way)!, count)
+        : script.repeat(ports.get(way)!, count).catch((error: Error) => {
+            proxyFailure = `the gRPC proxy failed in the round trip ${script.id}: ${error.message}`;
+            sampler.givenUp.add('proxy');
+            return repeatAt(way, script, count);
+          });
     const tripsOf = (script: Script): readonly RoundTrip[] =>
       [...new Set(script.ways.map(orFirst))].map((way): RoundTrip => {
-        return { ...script, way, repeat: (count) => script.repeat(ports.get(way)!, count) };
+        return { ...script, way, repeat: (count) => repeatAt(way, script, count) };
       });
     // A store may hold on to its log after a slow call, so no round trip with many writes follows.
     const slowCalls = ofCalls.filter(({ proofCount }) => proofCount).flatMap(tripsOf);
     const slow = isBroad ? new FaultTrips(stage, sampler, ports).around(slowCalls) : [];
     const trips = [...supported.flatMap(tripsOf), ...slow];
     const leftOut = scripts.filter((script) => !supported.includes(script)).map(({ id }) => id);
-    return await outcomeOf(sampler, trips, leaksMax, leftOut);
+    const outcome = await outcomeOf(sampler, trips, leaksMax, leftOut);
+    return { ...outcome, doubt: outcome.doubt ?? proxyFailure };
   } finally {
     for (const port of ports.values()) port[Symbol.dispose]();
   }

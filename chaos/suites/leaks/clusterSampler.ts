@@ -21,6 +21,8 @@ export const CONCURRENCY = 50;
 export class ClusterSampler implements Sampler {
   /** The first process that is measured in each role. */
   readonly processes = new Map<Role, Member>();
+  /** The processes that have failed. They keep their last reading. */
+  readonly givenUp = new Set<Role>();
   /** Whether the store transfers its leadership on request. */
   canElect = false;
   private readonly meters: Meter[] = [];
@@ -51,7 +53,9 @@ export class ClusterSampler implements Sampler {
 
   async add(role: Role, member: () => Member): Promise<void> {
     const { access, description } = this.stage.cluster;
-    this.meters.push(await meterOf(role, member, access.tls, description.hasOwnApi));
+    const read = await meterOf(role, member, access.tls, description.hasOwnApi);
+    let last = await read();
+    this.meters.push(async () => (this.givenUp.has(role) ? last : (last = await read())));
     if (!this.processes.has(role)) this.processes.set(role, member());
   }
 

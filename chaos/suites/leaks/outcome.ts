@@ -27,7 +27,7 @@ export interface LeakOutcome {
   readonly counts: Readonly<Record<string, number>>;
   /** How small a leak would have shown. It completes "passed with". */
   readonly limits: string;
-  /** Why the round trips after the last finding are undecided. */
+  /** Why some round trips are undecided. */
   readonly doubt: string | undefined;
 }
 
@@ -79,7 +79,8 @@ export function resultsOf({
   limits,
   doubt,
 }: LeakOutcome): readonly CheckResult[] {
-  if (findings.length === 0) return [{ ...passed(leakCheck, { counts }), reason: limits }];
+  if (findings.length === 0 && !doubt)
+    return [{ ...passed(leakCheck, { counts }), reason: limits }];
   const failures = findings.map(({ finding, lines }, i) => ({
     ...failed(leakCheck, { counts }, finding, { title: finding.observed, lines }),
     ...(i > 0 && { id: `${leakCheck.id}-${i + 1}`, promise: leakCheck.id }),

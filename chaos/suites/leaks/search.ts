@@ -20,7 +20,10 @@ export interface RoundTrip {
   readonly way?: Role;
   /** The repetitions of the first round. More of them show a smaller leak. */
   readonly count: number;
-  /** How many repetitions prove a leak. Default: `PROOF_COUNT`. A slow round trip needs fewer. */
+  /**
+   * How many repetitions prove a leak. Default: `PROOF_COUNT`. A round trip that sets it, as each
+   * slow one does, runs alone and without a warm-up.
+   */
   readonly proofCount?: number;
   /** What each repetition must add to the store. Default nothing. */
   readonly allowance?: Amounts;

@@ -50,7 +50,8 @@ function situationOf(name: string, scope: LeakScope): Situation {
     run: async (stage) => {
       const { findings, counts, limits, doubt } = await run(stage, scope);
       if (stage.crashes.length > 0) return noVerdict('a member crashed');
-      if (findings[0] === undefined) return { verdict: 'ok', counts, limits };
+      if (findings[0] === undefined)
+        return doubt ? noVerdict(doubt) : { verdict: 'ok', counts, limits };
       const named = findings.map((one) => ({ ...one, finding: { ...one.finding, ...names } }));
       return { ...violation(findings[0].finding.title, 'no growth'), findings: named, doubt };
     },

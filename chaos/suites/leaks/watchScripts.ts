@@ -2,37 +2,47 @@
 import type { WatchResponse } from '../../../src/api';
 import type { RawStream } from '../../../src/etcd/client/rawClient';
 import { inParallel, Unsupported } from '../../stage';
-import { pause, withTimeout } from '../../time/wait';
+import { withTimeout } from '../../time/wait';
 import type { Json } from '../record/calls/forms';
 import { base64 } from '../record/calls/samples';
 import { CONCURRENCY } from './clusterSampler';
 import { newId, newKey, Port } from './port';
 import { batched, counts, createAndDelete, times, type Script } from './scripts';
+import { PROOF_COUNT } from './search';
 
 const ways = ['follower', 'proxy'] as const;
 const watchOptions = { prev_kv: true, progress_notify: true, fragment: true };
 /** A store that sends no response to a watch for this long lacks that part of the API. */
 const RESPONSE_LIMIT_MS = 15_000;
+const SILENCE_MS = 300;
 /** etcd cancels 512 compacted watches in each of its passes, of which it makes ten a second. */
 const WATCHES_AT_ONCE = 500;
 /** This is more than the 128 responses that etcd queues for a stream. */
 const WATCHES_PER_STREAM = 150;
 const LARGE_VALUE = base64('x'.repeat(10_000));
 
-/** Waits for responses of one kind, and returns the ids of their watches. */
-async function receive(
+type Kind = 'created' | 'canceled';
+
+/** Waits for responses of one kind as long as they keep coming. Returns the ids of the watches. */
+async function receiveUntilSilent(
   stream: RawStream,
-  kind: 'created' | 'canceled',
+  kind: Kind,
   count: number,
+  silenceMs: number,
 ): Promise<readonly string[]> {
   const matching = () => (stream.messages as WatchResponse[]).filter((one) => one[kind]);
-  const arrival = stream.until(() => matching().length >= count);
   for (let seen = -1; seen < matching().length && matching().length < count;) {
     seen = matching().length;
-    await withTimeout(RESPONSE_LIMIT_MS, 'a watch', arrival).catch(() => undefined);
+    const arrival = stream.until(() => matching().length >= count);
+    await withTimeout(silenceMs, 'a watch', arrival).catch(() => undefined);
   }
-  if (matching().length < count) throw new Unsupported(`a watch was not ${kind}`);
   return matching().map(({ watchId }) => String(watchId));
+}
+
+async function receive(stream: RawStream, kind: Kind, count: number): Promise<readonly string[]> {
+  const ids = await receiveUntilSilent(stream, kind, count, RESPONSE_LIMIT_MS);
+  if (ids.length < count) throw new Unsupported(`a watch was not ${kind}`);
+  return ids;
 }
 
 function create(stream: RawStream, requests: readonly Json[]): Promise<readonly string[]> {
@@ -46,6 +56,12 @@ function cancel(stream: RawStream, ids: readonly string[]): void {
   for (const id of ids) stream.send(JSON.stringify({ cancel_request: { watch_id: id } }));
 }
 
+/** A proxy may lose some of these responses, which is for the checks of watches to report. */
+async function untilCanceled(stream: RawStream, count: number): Promise<void> {
+  await receive(stream, 'canceled', 1);
+  await receiveUntilSilent(stream, 'canceled', count, SILENCE_MS);
+}
+
 function compacted(): Json {
   return { key: newKey(), start_revision: 1 };
 }
@@ -56,15 +72,13 @@ async function cancelAfterEvents(port: Port, size: number): Promise<void> {
   const ids = await create(stream, [...ranges, ...times(size / 2, () => ({ key: newKey() }))]);
   await createAndDelete(port, key);
   cancel(stream, ids);
-  await receive(stream, 'canceled', size);
+  await untilCanceled(stream, size);
 }
 
 async function watchCompacted(port: Port, size: number): Promise<void> {
   const stream = await port.lastingStream('compacted', 'Watch');
   await create(stream, times(size, compacted));
-  // A proxy may lose a few of these responses, which is for the checks of watches to report.
-  await receive(stream, 'canceled', size / 2);
-  await Promise.race([stream.until(() => stream.messages.length >= 2 * size), pause(300)]);
+  await untilCanceled(stream, size);
 }
 
 /** The watch is never canceled, since that would free what its events have left. */
@@ -92,7 +106,9 @@ function stalled(rpc: string, key: string, request: Json): Script {
     await inParallel(count, CONCURRENCY, () => put(key));
   };
   const what = `event that the client of its ${rpc} stream does not read`;
-  return { id: `stalled-${rpc}`, what, ways: ['follower'], ...counts.rare, repeat };
+  // It runs alone, because the undoing of another round trip would delete its key.
+  const alone = { ...counts.rare, proofCount: PROOF_COUNT };
+  return { id: `stalled-${rpc}`, what, ways: ['follower'], ...alone, repeat };
 }
 
 async function leaveUnread(port: Port, size: number): Promise<void> {

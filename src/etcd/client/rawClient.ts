@@ -27,8 +27,8 @@ export interface RawCall extends WireCall {
 /** A call by gRPC, whose requests are sent one by one. */
 export interface RawStream extends RawCall {
   send(request: string): void;
-  /** Resolves once the condition is true after a response, or the call has ended. */
-  until(condition: () => boolean): Promise<void>;
+  /** Resolves once the condition is true, or the call has ended. It replaces an earlier wait. */
+  until(condition: () => boolean): Promise<unknown>;
   /** Stops reading, like a slow client. */
   pause(): void;
 }
@@ -120,9 +120,10 @@ export class RawClient implements Disposable {
       stream.on(event, (own: IncomingHttpHeaders) => (trailers = own));
     for (const event of ['end', 'error', 'close']) stream.on(event, onEnd);
     const write = rpc.methodKind === 'bidi_streaming' ? 'write' : 'end';
-    const until = async (condition: () => boolean): Promise<void> => {
-      while (resolve !== undefined && !condition())
-        await Promise.race([ended, new Promise<void>((own) => (onResponse = own))]);
+    const until = (condition: () => boolean): Promise<unknown> => {
+      const isMet = new Promise<void>((own) => (onResponse = () => condition() && own()));
+      onResponse!();
+      return Promise.race([ended, isMet]);
     };
     return {
       ended,

@@ -13,6 +13,11 @@ const SAMPLING_BYTES = 16_384;
 const FRAMES_MAX = 8;
 /** The bundler puts such a comment above the code of each source file. */
 const SOURCE_COMMENT = /^\/\/ (src\/\S+\.ts)$/;
+/** The entries of maps and sets count too, since strings and numbers are not objects to V8. */
+const COUNT_FUNCTION = `function () {
+  const { isMap, isSet } = process.getBuiltinModule('node:util').types;
+  return this.reduce((sum, one) => sum + 1 + (isMap(one) || isSet(one) ? one.size : 0), 0);
+}`;
 
 export class HeapProfile {
   private readonly session = new Session();
@@ -28,8 +33,7 @@ export class HeapProfile {
 
   async text(): Promise<string> {
     await this.tidy();
-    // This call collects all garbage first.
-    const objects = v8.queryObjects(Object, { format: 'count' });
+    const objects = await this.countObjects();
     const code = v8.getHeapCodeStatistics();
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = v8.getHeapStatistics();
     const codeBytes = code.code_and_metadata_size + code.bytecode_and_metadata_size;
@@ -41,6 +45,22 @@ export class HeapProfile {
       `# HeapAlloc = ${heapBytes - codeBytes + bufferBytes}`,
       `# HeapObjects = ${objects}\n`,
     ].join('\n');
+  }
+
+  /** This collects all garbage first. */
+  private async countObjects(): Promise<number> {
+    const { session } = this;
+    const group = { objectGroup: 'heap profile' };
+    const base = await session.post('Runtime.evaluate', {
+      ...group,
+      expression: 'Object.prototype',
+    });
+    const query = { ...group, prototypeObjectId: base.result.objectId! };
+    const { objects } = await session.post('Runtime.queryObjects', query);
+    const call = { objectId: objects.objectId!, functionDeclaration: COUNT_FUNCTION };
+    const counted: unknown = await session.post('Runtime.callFunctionOn', call);
+    await session.post('Runtime.releaseObjectGroup', group);
+    return (counted as Runtime.CallFunctionOnReturnType).result.value as number;
   }
 
   private recordsOf(
