@@ -32,7 +32,7 @@ interface ProxyOptions {
   readonly environment?: Environment;
 }
 
-interface RunningProxy extends AsyncDisposable {
+export interface RunningProxy extends AsyncDisposable {
   readonly unit: MemberProcess;
   readonly url: string;
   /** The name of the member behind it. */

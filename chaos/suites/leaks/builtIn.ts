@@ -1,6 +1,7 @@
 /** Runs the built-in round trips on a cluster: each script at each process, and then the faults. */
-import { launchProxy } from '../../cluster/targets/grpcProxy';
+import { launchProxy, type RunningProxy } from '../../cluster/targets/grpcProxy';
 import { goProfiling } from '../../cluster/targets/profiling';
+import { isNotCapable, type Member } from '../../cluster/targets/target';
 import { inParallel, unlessUnsupported, Unsupported, type Stage } from '../../stage';
 import { CallTrips } from './callTrips';
 import { ClusterSampler, CONCURRENCY, RETAINED_REVISIONS } from './clusterSampler';
@@ -47,21 +48,29 @@ async function isRoundTrip(script: Script, { stage, url }: Port): Promise<boolea
   return (await port.countNewKeys()) <= keysBefore;
 }
 
+/** Another store may take etcd's flags, and still lack its proxy. */
+async function proxyFor(
+  { cluster, signal }: Stage,
+  member: Member,
+): Promise<RunningProxy | undefined> {
+  if (!cluster.capabilities.has('grpcProxy')) return undefined;
+  const options = { signal, member, flags: ['--enable-pprof'], environment: proxyEnvironment };
+  return launchProxy(cluster, { ...cluster.program!(member.name), ...options }).catch(
+    (error: Error) => (isNotCapable(error) ? undefined : Promise.reject(error)),
+  );
+}
+
 /** It replaces all keys, leases and users of the cluster. */
 export async function findLeaks(
   stage: Stage,
   { scripts, isBroad, leaksMax }: LeakScope,
   hasShortLog: boolean,
 ): Promise<LeakOutcome> {
-  const { cluster, signal } = stage;
-  if (cluster.access.login) throw new Unsupported('the leak check needs a store without users');
+  if (stage.cluster.access.login)
+    throw new Unsupported('the leak check needs a store without users');
   const sampler = await ClusterSampler.open(stage, hasShortLog);
   const [firstRole, member] = [...sampler.processes][0]!;
-  const profiled = { signal, member, flags: ['--enable-pprof'], environment: proxyEnvironment };
-  await using proxy =
-    isBroad && cluster.capabilities.has('grpcProxy')
-      ? await launchProxy(cluster, { ...cluster.program!(member.name), ...profiled })
-      : undefined;
+  await using proxy = isBroad ? await proxyFor(stage, member) : undefined;
   if (proxy)
     await sampler.add('proxy', () => ({ ...member, clientUrl: proxy.url, pid: proxy.unit.pid }));
   using admin = new Port(stage, member.clientUrl);

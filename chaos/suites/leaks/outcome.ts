@@ -27,7 +27,7 @@ export interface LeakOutcome {
   readonly counts: Readonly<Record<string, number>>;
   /** How small a leak would have shown. It completes "passed with". */
   readonly limits: string;
-  /** Why some round trips are undecided. */
+  /** Why some round trips are inconclusive. */
   readonly doubt: string | undefined;
 }
 
