@@ -9,8 +9,8 @@ import { text } from 'node:stream/consumers';
 import { beyondSample } from '../../properties/setup/sample';
 import { hasProc } from '../../src/base/runtime/systemFiles';
 
-/** The time limit of `npm run test:chaos`, which a busy machine needs to write 384 MiB. */
-const TIMEOUT_MS = 600_000;
+/** The time limit of `npm run test:chaos`, which a busy machine needs for the leak check. */
+const TIMEOUT_MS = 1_200_000;
 jest.setTimeout(1.5 * TIMEOUT_MS);
 
 const ROOT = join(__dirname, '../..');

@@ -78,7 +78,11 @@ const defects = {
   },
   remembersEveryPut() {
     const puts = [];
-    beforePut(({ kind }) => void puts.push({ kind }));
+    // In a store that has users, each command is wrapped in one that names its caller.
+    before(classOf('kv/stateMachine', 'StateMachine'), 'apply', (_, outer) => {
+      const { kind } = outer.command ?? outer;
+      if (kind === 'put') puts.push({ kind });
+    });
   },
   keepsEveryEntryInMemory() {
     const log = [];

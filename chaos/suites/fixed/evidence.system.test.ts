@@ -15,6 +15,20 @@ jest.mock('./resources/gauges', () => {
   ]);
   return { gaugesOf: () => Promise.resolve(fixedGauges) };
 });
+jest.mock('../leaks/meters', () => ({
+  meterOf: () => Promise.resolve(() => Promise.resolve({ amounts: {}, noise: {} })),
+}));
+jest.mock('../../../src/etcd/client/rawClient', () => {
+  const error = { type: 'info', code: 'unavailable', error: 'no response' };
+  const call = () => ({ error, messages: [], ended: Promise.resolve(), send: () => undefined });
+  return {
+    RawClient: class {
+      open = call;
+      start = call;
+      [Symbol.dispose] = () => undefined;
+    },
+  };
+});
 jest.mock('../../cluster/targets/storeClient');
 jest.mock('../../time/machine', () => ({
   ...jest.requireActual<object>('../../time/machine'),

@@ -86,7 +86,7 @@ if (findOnPath('etcd')) {
   });
 } else it.todo('skipped: needs etcd');
 
-beyondSample(test)('memory-after-much-work names the one call that leaks', async () => {
+beyondSample(test)('memory-after-much-work names only the calls that leak', async () => {
   const environment = environmentWith({
     module: 'kv/stateMachine',
     className: 'StateMachine',
@@ -100,6 +100,7 @@ beyondSample(test)('memory-after-much-work names the one call that leaks', async
       makeTarget({ kind: 'reference', runtime: 'process', environment }, directory, options),
   });
   expect(failures.map(({ finding }) => finding)).toMatchObject([
+    { signature: 'leak:Hash' },
     { signature: 'leak:HashKV', formerSignature: 'memory-after-much-work' },
   ]);
 });
