@@ -66,6 +66,8 @@ export async function findLeaks(
   { scripts, isBroad, leaksMax }: LeakScope,
   hasShortLog: boolean,
 ): Promise<LeakOutcome> {
+  if (stage.cluster.description.target === 'endpoints')
+    throw new Unsupported('the leak check replaces all data, so it must start its own cluster');
   if (stage.cluster.access.login)
     throw new Unsupported('the leak check needs a store without users');
   const sampler = await ClusterSampler.open(stage, hasShortLog);
