@@ -170,6 +170,8 @@ export interface FindingDetails {
   readonly differsFrom?: readonly string[];
   /** For the failure of a plan: its symptom, its own kind, and the options of the wrong request. */
   readonly marks?: readonly string[];
+  /** For a change of the record: a checksum of each fact that differs, with its new value. */
+  readonly facts?: readonly string[];
   /** For a basic situation: the condition of plans that it has shown to fail, such as `restart`. */
   readonly breaks?: string;
   /** The title of the row of the conformance table that it reports. */

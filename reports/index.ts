@@ -41,7 +41,9 @@ export { responseEvidence, hasResponse } from './result/unresponsiveTime';
 export { countDuringFaults, faultBefore, faultWindows } from './result/faultWindows';
 export { contradictionLines, contradictionOf } from './result/contradictions';
 export { describeCompletion, describeInvocation } from './result/describe';
-export { parseKnownFailures, withKnown } from './verdict/known/knownFailures';
+// Scripts that load this module know the decision as `withKnown`.
+export { decide, decide as withKnown } from './verdict/decide';
+export { parseKnownFailures } from './verdict/known/knownFile';
 export type { KnownFailure, MarkableReport } from './verdict/known/knownFailures';
 export { updateKnown } from './verdict/known/knownUpdate';
 export { adviceMessage, advicePage, adviceText } from './write/advice';

@@ -3,7 +3,7 @@ import { findingKinds, findingOf } from '../../models';
 import type { PropertyResult } from '../../reports';
 import { diagnose } from '../../reports/verdict/diagnose';
 import { legacyFailure, reportWith } from '../../reports/verdict/testing';
-import { withKnown } from '../../reports/verdict/known/knownFailures';
+import { decide } from '../../reports/verdict/decide';
 import { op } from '../../src/history';
 import { planText } from '../plans/format/planFile';
 import { failureOfRow, signatureOfRow } from '../suites/table/results';
@@ -68,19 +68,13 @@ describe('an accepted row', () => {
       new Map([[own, { ...wrong, wrongRow: own }]]),
     );
     const known = [{ finding: signatureOfRow(own), reason: 'accepted' }];
-    return (
-      withKnown(reportWith(...results), known, '2027-01-01').properties[0]!.known !== undefined
-    );
+    return decide(reportWith(...results), known, '2027-01-01').properties[0]!.known !== undefined;
   };
   const LEASE = 'a key shows its lease';
   const EVENT = 'a put event has the revisions, version and lease of its key';
 
-  it.each([
-    ['goes away without its option', row.title, OPTION, needing(OPTION)],
-    ['is in its field of a key', LEASE, 'wrong-lease:txn', {}],
-    ['is in its field of a response', 'status includes the leader', 'field:Status.leader', {}],
-  ])('covers a failure that %s', (_, title, mark, details) => {
-    expect(isAccepted(title, mark, details)).toBe(true);
+  it('covers a failure that goes away without its option', () => {
+    expect(isAccepted(row.title, OPTION, needing(OPTION))).toBe(true);
   });
 
   it.each([
@@ -98,8 +92,8 @@ describe('an accepted row', () => {
       OPTION,
       { ...needing(OPTION), differsFrom: ['b'], trigger: 'fault' },
     ],
-    ['is in its field, but is more severe', LEASE, 'wrong-lease:txn', { category: 'locks' }],
-    ['is in another field', 'status includes the leader', 'field:Status.raftTerm', {}],
+    ['is only in its field of a key', LEASE, 'wrong-lease:txn', {}],
+    ['is only in its field of a response', 'status includes the leader', 'field:Status.leader', {}],
     ['is only linked to it', EVENT, 'missed', {}],
   ])('does not cover a failure that %s', (_, title, mark, details) => {
     expect(isAccepted(title, mark, details)).toBe(false);

@@ -40,29 +40,20 @@ const blockingKinds: Readonly<Record<string, readonly string[]>> = {
   'requests-calls': ['missing'],
 };
 
-function withBlocker(result: PropertyResult, failures: readonly Failure[]): PropertyResult {
+function withBlocker<One extends PropertyResult>(result: One, failures: readonly Failure[]): One {
   const own = result.verdict === 'unknown' ? blockingKinds[checkIdOf(result)] : undefined;
   const blocker = failures.find(({ finding }) => own?.includes(finding.kind));
   return blocker ? { symptomOf: blocker.id, ...result } : result;
 }
 
-/** Whether a failure is no worse than a row, and is in its field or needs its option. */
-function covers({ title, source, category }: Row, finding: Finding): boolean {
-  const { marks: [symptom = ''] = [], plan, differsFrom, trigger } = finding;
-  if (rankOf(finding.category) < rankOf(category)) return false;
+/** Whether a failure is no worse than a row, and has gone away without the row's option. */
+function covers({ title, category }: Row, finding: Finding): boolean {
+  const { plan, differsFrom, trigger } = finding;
+  if (plan === undefined || rankOf(finding.category) < rankOf(category)) return false;
   // The triage has told such a failure apart from the stored form of the row's defect.
   if (differsFrom !== undefined && trigger === 'fault') return false;
-  const conditions = plan === undefined ? [] : parsePlan(plan).shows?.trigger;
-  const needsOption = effectsOfRows[title]?.options?.some((one) => conditions?.includes(one));
-  return needsOption === true || isAboutField(symptom, source);
-}
-
-/** Compares a symptom such as `wrong-lease:range` with a source such as `KeyValue.lease`. */
-function isAboutField(symptom: string, source: string): boolean {
-  const name = source.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase());
-  const [, rpc, field] = /^(?:KeyValue|(\w+)Response)\.(\w+)$/.exec(name) ?? [];
-  if (field === undefined) return false;
-  return symptom === `field:${rpc}.${field}` || RegExp(`^wrong-${field}s?\\b`).test(symptom);
+  const conditions = parsePlan(plan).shows?.trigger ?? [];
+  return effectsOfRows[title]?.options?.some((one) => conditions.includes(one)) ?? false;
 }
 
 /**
@@ -139,12 +130,12 @@ function twinOf(failure: Failure, all: readonly Failure[]): string | undefined {
   return twin === failure || isApart ? undefined : twin?.finding.signature;
 }
 
-export function withExplanations(
-  results: readonly PropertyResult[],
+export function withExplanations<One extends PropertyResult>(
+  results: readonly One[],
   outcomes: Outcomes,
-): readonly PropertyResult[] {
+): readonly One[] {
   const failures = results.filter(
-    (one): one is Failure =>
+    (one): one is One & Failure =>
       one.finding !== undefined && !one.finding.crash && placeOf(one) !== API,
   );
   const rows = new Map<PropertyResult, string | undefined>(
@@ -168,8 +159,8 @@ export function withExplanations(
     if (finding === undefined) return withBlocker(result, failures);
     const explainedBy =
       rows.get(result) ??
-      (unexplained.includes(result as Failure)
-        ? twinOf(result as Failure, unexplained)
+      (unexplained.includes(result as One & Failure)
+        ? twinOf(result as One & Failure, unexplained)
         : undefined);
     // Earlier releases reported such a row only through `requests`, and accepted it by that name.
     const former = failures.filter(

@@ -1,13 +1,14 @@
 /** The one runner of `verify`, `chaos` and `replay`. */
 import { join } from 'node:path';
 
-import { withKnown, type KnownFailure, type RunReport, type TargetReport } from '../../reports';
+import type { KnownFailure, RunReport, TargetReport } from '../../reports';
 import type { Replay } from '../../reports/result/changes';
 import { checkIdOf } from '../../reports/result/checkNames';
 import { listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
+import { isCurrent, matchesIn, type Match } from '../../reports/verdict/known/knownFailures';
 import { today } from '../../reports/verdict/known/knownLines';
 import { hasVerdict } from '../../reports/result/runReport';
-import { openComparison, type Accept, type Baseline } from './baseline/comparison';
+import { openComparison, type Baseline, type MarkAccepted } from './baseline/comparison';
 import { announcer } from '../time/schedule/announcer';
 import { startClock } from '../time/budget';
 import { collect } from './collect';
@@ -27,40 +28,42 @@ export interface RunOptions extends Omit<SessionOptions, 'other' | 'announce' | 
 export async function run(suite: Suite, options: RunOptions): Promise<RunReport> {
   const { baseline, known, command, progress } = options;
   const timeLeft = startClock(options.deadlineSeconds);
-  const { session, seen } = observed(options);
-  const accept: Accept = (report) => {
-    const target =
-      report.target.version === undefined ? (seen.store ?? report.target) : report.target;
-    return withKnown({ ...report, target, notes: [] }, known ?? [], today()).properties;
-  };
+  const { session, seen, markAccepted } = observed(options);
 
   // Open both builds, so that each failure can be tried on the baseline as soon as it shows.
   await using comparison =
-    baseline && (await openComparison({ suite, session, baseline, timeLeft, accept }));
+    baseline && (await openComparison({ suite, session, baseline, timeLeft, markAccepted }));
   // Compare their records. Then schedule the tests, and the saved plans of the listed defects that
   // could excuse a failure.
   const tested = await runTests(suite, (await comparison?.begin()) ?? session);
   const late = { ...session, deadlineSeconds: timeLeft() };
   const fixes = known && seen.store ? await provenFixes(tested, seen.store, late) : [];
-  // Collect their outcomes, and mark what known.yaml accepts.
+  // Collect their outcomes, and finish the trials. The caller decides what they mean for the run.
   progress.update('writing the report');
-  const collected = withReplays(collect(suite, [...tested, ...fixes], session), seen.replays);
-  const report = { ...collected, command, properties: accept(collected) };
-  // Compare: the baseline excuses a failure only if it is shown to be no better.
-  return (await comparison?.decide(report, tested)) ?? report;
+  const all = [...tested, ...fixes];
+  const report = { ...withReplays(collect(suite, all, session), seen.replays), command };
+  return (await comparison?.finish(report, all)) ?? report;
 }
 
 /** Returns the session of the target, and what its tests say beside their outcomes. */
 function observed(options: RunOptions) {
   const { settings, progress, known, baseline } = options;
   const seen: { store?: TargetReport; replays: Replay[] } = { replays: [] };
+  const markAccepted: MarkAccepted = (properties, replays = []) => {
+    const target = seen.store ?? { name: options.build.choice.kind, how: '', memberCount: 0 };
+    const matches = matchesIn({ properties, replays, target, notes: [] }, known ?? []);
+    const applies = ({ entry, isRefuted }: Match): boolean =>
+      !isRefuted && isCurrent(entry, today());
+    return properties.map((one) => ({ ...one, isAccepted: matches.get(one)!.some(applies) }));
+  };
   const announce = announcer(progress.line);
   const session: SessionOptions = {
     ...options,
-    announce: (test, properties) => {
-      const target = seen.store ?? { name: options.build.choice.kind, how: '', memberCount: 0 };
-      announce(test, withKnown({ properties, target, notes: [] }, known ?? [], today()).properties);
-    },
+    announce: (test, results) =>
+      announce(
+        test,
+        markAccepted(results).filter(({ isAccepted }) => !isAccepted),
+      ),
     runsScripts: known === undefined && baseline === undefined,
     settings: {
       ...settings,
@@ -71,7 +74,7 @@ function observed(options: RunOptions) {
       },
     },
   };
-  return { session, seen };
+  return { session, seen, markAccepted };
 }
 
 /** Returns the passes of the saved plans of each listed defect that a failure only resembles. */

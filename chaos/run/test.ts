@@ -43,6 +43,8 @@ export interface Outcome extends Partial<Pick<RunReport, 'notes' | 'faults'>> {
 /** The result of a check, with the test that repeats it. */
 export interface Repeatable extends PropertyResult {
   readonly test: Test;
+  /** Whether known.yaml names it. That only spares work: `decide` excuses failures. */
+  readonly isAccepted?: boolean;
 }
 
 export interface Progress {
@@ -75,6 +77,8 @@ export interface SessionOptions {
   readonly deadlineSeconds?: number | undefined;
   /** How much of that time later work has claimed so far. Default: none. */
   readonly claimedSeconds?: () => number;
+  /** How much longer the tests that a pass needs may go on. Default: no longer. */
+  readonly overtimeSeconds?: () => number;
   readonly progress: Progress;
   /** Gets results as soon as they are known. It may return a promise for the work they cause. */
   readonly announce?: (test: string, results: readonly Repeatable[]) => unknown;
@@ -117,6 +121,7 @@ export async function runTests(
   const scheduler = new Scheduler({
     deadlineSeconds,
     claimedSeconds: options.claimedSeconds,
+    overtimeSeconds: options.overtimeSeconds,
     parts: partsWithin?.(deadlineSeconds),
     isSerial: isSerial || build.choice.kind === 'endpoints',
     signal: settings.signal,

@@ -19,12 +19,14 @@ export const shares = {
   baselineSearch: 0.1,
   /** What the API server test takes of its slot. */
   apiServer: 0.5,
+  /** What the tests of a comparison may take of its overtime. The trials get the rest. */
+  testsInOvertime: 0.7,
 } as const;
 
 /** What each stage of a comparison gets of the time that is left when it begins. */
 export const stageShares = {
-  /** After this, only the essential parts of the records start. */
-  records: 0.4,
+  /** After this, only the essential parts of the records start, and the run cannot pass. */
+  records: 0.7,
   target: 0.9,
   /** The tests of the target, if they end with long ones that the baseline may have to repeat. */
   longTests: 0.5,
@@ -36,6 +38,10 @@ export const stageShares = {
   lateTrials: 0.25,
 } as const;
 
+/** A comparison whose verdict is open at its deadline may go on this many times as long again. */
+export const OVERTIME_FACTOR = 3;
+/** The limit of a night that has only `--minutes`. It is the default of `nightly.sh` too. */
+export const NIGHT_MINUTES_MAX = 240;
 /** In less time, a search of the baseline would prove no fix. */
 export const BASELINE_SECONDS_MIN = 45;
 /** The trials of a wrong row take seconds on an idle machine, so other parts wait this long. */

@@ -8,7 +8,8 @@ concurrency: { group: 'regressions-${{ github.ref }}', cancel-in-progress: true 
 jobs:
   compare:
     runs-on: ubuntu-latest
-    timeout-minutes: 40
+    # The search takes 20 minutes. Failures that are not decided by then get up to 60 more.
+    timeout-minutes: 100
     steps:
       - uses: actions/checkout@v6
         with: { path: branch, fetch-depth: 2, persist-credentials: false }
@@ -25,12 +26,14 @@ jobs:
           done
       # This is the tarball of raft-crucible, which the repository has committed.
       - run: npm install --ignore-scripts --prefix . ./base/tools/raft-crucible-*.tgz
+      # A pull request accepts a change that it makes on purpose in its own known.yaml.
       # This step prints only the titles of what changed. Those of the records come before the search starts.
       - run: |
           set -o pipefail
           mkdir reports
+          find branch -maxdepth 1 -name 'known.*' -exec cp -r {} . ';' && touch known.yaml
           npx crucible verify etcd:branch/bin/etcd --baseline etcd:base/bin/etcd --diff change.diff \
-            --minutes 20 --seed "$GITHUB_RUN_ID" 2>&1 | tee reports/log |
+            --known known.yaml --minutes 20 --seed "$GITHUB_RUN_ID" 2>&1 | tee reports/log |
             sed -nuE '/^ /!h; G; /\n(RECORD|CHANGED|FIXED|REGRESSION):/P'
       # If there is no summary, no test has run, and the log says why.
       - if: always()

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 
 import type * as Rule from '../../models/rules/rule';
-import { diagnose, parseKnownFailures, withKnown, type PropertyResult } from '../../reports';
+import { diagnose, parseKnownFailures, decide, type PropertyResult } from '../../reports';
 import { sampleReport } from '../../reports/result/testing';
 import { trials } from './accuracy';
 import { resultsOf } from './recordedRuns';
@@ -48,7 +48,7 @@ function findingsIn(properties: readonly PropertyResult[]) {
       [cause.again, cause.finding.step?.operationId, cause.finding.counts],
       [cause.properties, cause.symptoms].map((results) => results.map(({ id }) => id)),
     ]),
-    known: withKnown(report, known, '2000-01-01').properties.map((one) => one.known !== undefined),
+    known: decide(report, known, '2000-01-01').properties.map((one) => one.known !== undefined),
   };
 }
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 
-import { causeRecord, diagnose, parseKnownFailures, withKnown } from '../../reports';
+import { causeRecord, diagnose, parseKnownFailures, decide } from '../../reports';
 import { parseResultJson } from '../../reports/result/resultFile';
 import { storedBy, versionsWith } from './testing/versions';
 
@@ -48,6 +48,6 @@ it('the known.yaml of be58449 still covers its run', () => {
   const known = parseKnownFailures(readFileSync(storedBy(version, 'known.yaml'), 'utf8'));
   const { report } = failedRunsOf(version)[0]!;
   const properties = report.properties.map(({ known: _, ...result }) => result);
-  const findings = diagnose(withKnown({ ...report, properties }, known, '2000-01-01'));
+  const findings = diagnose(decide({ ...report, properties }, known, '2000-01-01'));
   expect(findings.filter((finding) => finding.known === undefined)).toEqual([]);
 });

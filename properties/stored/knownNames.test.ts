@@ -9,7 +9,7 @@ import { findingOfDefect } from '../../chaos/plans/search/results';
 import { parseKnownFailures } from '../../reports';
 import { issueWithId } from '../../reports/defects/upstream';
 import { affects } from '../../reports/defects/upstreamIssue';
-import { unmatchableNotes } from '../../reports/verdict/known/knownFailures';
+import { unmatchableNotes } from '../../reports/verdict/known/knownNotes';
 import { storedBy, versionsWith } from './testing/versions';
 
 /** Whether a finding of a run on this etcd release can have this name. */

@@ -2,7 +2,7 @@
 import { savedSituations } from '../../chaos/suites/harness/savedPlans';
 import { findingKinds, findingOf } from '../../models';
 import type { Replay } from '../result/changes';
-import { withKnown } from '../verdict/known/knownFailures';
+import { decide } from '../verdict/decide';
 import { updateKnown } from '../verdict/known/knownUpdate';
 import { nightlyFindings } from '../nights/findings';
 import { nightsOf } from '../nights/nights';
@@ -84,7 +84,7 @@ describe('a defect whose plans pass', () => {
     ['only its saved plan failed', true, [saved('fail')], [replay('fixed')]],
   ])('still applies if %s: %s', (_, applies, results, replays) => {
     const run = runWith([failure, ...results], replays);
-    const [marked] = withKnown(run, [{ finding: ISSUE, reason: 'listed' }], TODAY).properties;
+    const [marked] = decide(run, [{ finding: ISSUE, reason: 'listed' }], TODAY).properties;
     expect(marked!.known !== undefined).toBe(applies);
     expect(diagnose(run).map(({ signature }) => signature)).toEqual([applies ? ISSUE : 'own']);
     expect(updateKnown('', run, TODAY).text.includes(ISSUE)).toBe(applies);
@@ -101,7 +101,7 @@ describe('a defect whose plans pass', () => {
     ['present', true],
   ] as const)('is accepted by its signature if its plan is %s: %s', (outcome, isAccepted) => {
     const run = runWith([failure], [replay(outcome, { names: ['own'] })]);
-    const { properties, notes } = withKnown(run, [{ finding: 'own', reason: 'old' }], TODAY);
+    const { properties, notes } = decide(run, [{ finding: 'own', reason: 'old' }], TODAY);
     expect(properties[0]!.known !== undefined).toBe(isAccepted);
     expect(notes.join().includes('own accepts nothing')).toBe(!isAccepted);
   });

@@ -43,7 +43,7 @@ export class DefectHistory {
   /** `results` begins with the oldest night. */
   constructor(results: readonly NightResult[]) {
     for (const [run, ofRun] of groupBy(results, (result) => result.run)) {
-      const { names } = defectNamesIn(run, certainNamesOf);
+      const names = defectNamesIn(run, certainNamesOf);
       for (const result of ofRun) this.names.set(result, names.get(result.property) ?? []);
     }
     const open = new Set<string>();

@@ -1,9 +1,11 @@
 /** Groups the results of the latest night into findings, and says how long each has been there. */
-import { isApiDeviation, rankOf } from '../../models/check';
+import { rankOf } from '../../models/check';
 import { groupBy } from '../../src/base/helpers/lists';
 import { plainTitle, splitCheckName } from '../result/checkNames';
+import { excuseOfNight } from '../verdict/decide';
 import { diagnose, type RootCause } from '../verdict/diagnose';
 import { isDrill } from '../result/drills';
+import type { Excuse } from '../result/excuses';
 import type { PropertyResult } from '../result/runReport';
 import {
   isConclusive,
@@ -59,14 +61,6 @@ function causesOf(tracks: readonly CheckTrack[]): ReadonlyMap<PropertyResult, Ro
   );
 }
 
-/** Merges duplicates of one root cause into the first, combining their known.yaml entries. */
-function mergeCauses(causes: readonly RootCause[]): RootCause | undefined {
-  const [first] = causes;
-  return (
-    first && { ...first, knownYaml: [...new Set(causes.flatMap(({ knownYaml }) => knownYaml))] }
-  );
-}
-
 /** Returns the last night's findings in a state: of drills, then regressions, then by severity. */
 export function nightlyFindings(
   { nights, targets }: Nights,
@@ -100,7 +94,7 @@ export function nightlyFindings(
       states: worstStates(group),
       title: plainTitle(group[0]!.property),
       symptoms: symptomsOf(group),
-      cause: mergeCauses(group.flatMap(({ property }) => causes.get(property) ?? [])),
+      cause: causes.get(group[0]!.property),
     }));
   });
   const rank = ({ cause }: NightlyFinding): number => rankOf(cause?.harm ?? 'other');
@@ -120,11 +114,12 @@ export function isRegression({ tracks }: NightlyFinding): boolean {
   return tracks.some(({ property }) => property.trial?.outcome === 'regression');
 }
 
-/** In a job with an accepted build, a deviation of the API fails only if it is a regression. */
-export function failsNight(finding: NightlyFinding): boolean {
-  const isMild = ({ run, property }: CheckTrack): boolean =>
-    Boolean(run.baseline?.sinceAccepted && property.finding && isApiDeviation(property.finding));
-  return isRegression(finding) || ![...finding.tracks, ...finding.symptoms].every(isMild);
+/** Returns why a finding does not fail the night, if it does not. */
+export function excuseOf(
+  { tracks, symptoms, state }: NightlyFinding,
+  isOnlyNew = false,
+): Excuse['reason'] | undefined {
+  return excuseOfNight([...tracks, ...symptoms], isOnlyNew && state === 'broken');
 }
 
 /** How long and how often a defect was seen in the recorded nightly runs. */

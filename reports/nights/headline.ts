@@ -4,7 +4,7 @@ import { placeOf, splitCheckName } from '../result/checkNames';
 import { stateOf } from '../result/runReport';
 import { quotaForecasts } from './backupTrend';
 import { isSameJob } from './builds';
-import { failsNight, nightlyFindings } from './findings';
+import { excuseOf, nightlyFindings } from './findings';
 import {
   countOf,
   isConclusive,
@@ -91,8 +91,9 @@ function newlyInconclusiveTests({ tracks }: TargetNights, last: number): readonl
 /** The one verdict on the latest night, for the exit code, the page and the message. */
 export function nightVerdict(nightly: Nights, isOnlyNew: boolean): NightHeadline['tone'] {
   const last = nightly.nights.length - 1;
-  const has = (state: NightState): boolean => nightlyFindings(nightly, state).some(failsNight);
-  if (has('new') || (has('broken') && !isOnlyNew)) return 'fail';
+  const has = (state: NightState): boolean =>
+    nightlyFindings(nightly, state).some((finding) => !excuseOf(finding, isOnlyNew));
+  if (has('new') || has('broken')) return 'fail';
   // Stored plans fail again even in a night whose tests could not do their work.
   const hasWorked = nightly.targets.some((target) => wasConclusive(target, last));
   return hasWorked && !has('unknown') && missingResultLines(nightly).length === 0

@@ -5,9 +5,10 @@ import { counted, listed } from '../../src/base/helpers/words';
 import { targetText } from '../result/checkNames';
 import { causeTitle, expiryLines, redactCause } from '../write/findingText';
 import { drillLines } from '../result/drills';
+import { excuseReasons } from '../result/excuses';
 import { describeChange } from './builds';
 import {
-  failsNight,
+  excuseOf,
   isOfDrill,
   isRegression,
   nightlyFindings,
@@ -47,7 +48,8 @@ function findingLine(finding: NightlyFinding): string {
   if (isOfDrill(finding)) return `${causeTitle(cause)}: ${cause.seen}`;
   const text = causeTitle(cause) + describeFaults(finding);
   if (isRegression(finding)) return `regression: ${text}`;
-  if (!failsNight(finding)) return `${text}; only a deviation of the API`;
+  const excuse = excuseOf(finding);
+  if (excuse) return `${text}; ${excuseReasons[excuse]}`;
   return cause.witness.trial?.outcome === 'both' ? `${text}; the previous build has it too` : text;
 }
 
@@ -61,7 +63,7 @@ function buildLines({ baseline, target }: StoredRun): readonly string[] {
 }
 
 function nextSteps(all: Nights, acceptCommand: string | undefined): readonly string[] {
-  const failing = nightlyFindings(all, 'new').filter(failsNight);
+  const failing = nightlyFindings(all, 'new').filter((finding) => !excuseOf(finding));
   const ofBuild = failing.filter((finding) => !isOfDrill(finding));
   const accept = acceptCommand ? `; to accept them, run ${acceptCommand}` : '';
   const steps = [

@@ -1,4 +1,5 @@
 /** The data of a conformance table: how a store meets each documented behaviour of the etcd API. */
+import type { Excused } from './excuses';
 
 /**
  * `differs`: it is not as in etcd, but violates no document. `unsupported`: the store rejects the
@@ -24,7 +25,7 @@ export interface ApiSource {
   readonly url: string;
 }
 
-export interface ApiTableRow {
+export interface ApiTableRow extends Excused {
   readonly area: string;
   /** The stable id of the behaviour that this row tests. */
   readonly what: string;
@@ -35,8 +36,6 @@ export interface ApiTableRow {
   readonly how?: string;
   /** For a row that differs: the programs that are known to depend on etcd's behaviour. */
   readonly dependents?: readonly Dependent[];
-  /** If known.yaml accepts the row's failure: the reason and the expiry date. */
-  readonly known?: string;
   /** Where the behaviour is documented. */
   readonly source: ApiSource;
   /** Set if Kubernetes works without this behaviour. */
@@ -48,13 +47,11 @@ export interface ApiTableRow {
 }
 
 /** A hang or a crash that no single row causes. */
-export interface ApiIncident {
+export interface ApiIncident extends Excused {
   readonly kind: string;
   readonly observed: string;
   /** The requests before it, and the log of a crash. */
   readonly lines: readonly string[];
-  /** Set as for a row. */
-  readonly known?: string;
 }
 
 export interface ApiRows {

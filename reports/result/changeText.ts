@@ -10,6 +10,7 @@ import {
   type Trial,
 } from './changes';
 import { targetText } from './checkNames';
+import { excuseReasons } from './excuses';
 import { planCommand } from './reproduceCommand';
 import { stateOf, type PropertyResult, type RunReport } from './runReport';
 
@@ -56,7 +57,7 @@ export function describeAbsorbed(results: readonly PropertyResult[]): string {
 }
 
 export function describeTrial(trial: Trial): string {
-  if (trial.outcome === 'both') return 'the baseline has it too';
+  if (trial.outcome === 'both') return excuseReasons.baseline;
   const label = trial.outcome === 'regression' ? 'a regression' : 'not decided';
   return `${label}: ${describeCounts(trial)}`;
 }
@@ -139,9 +140,12 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
     const isAccepted = known ?? (own.length > 0 && own.every((one) => one.known));
     return outcome === 'regression' && isAccepted ? 'accepted' : outcome;
   };
+  // A link is only a guess, so it must not hide a regression under an accepted one.
+  const isListedWithCause = (trial: Trial): boolean =>
+    findings.some((cause) => cause.signature === trial.partOf && listOf(cause) === listOf(trial));
   const tried = (...lists: readonly string[]): readonly ChangeItem[] =>
     findings
-      .filter((trial) => lists.includes(listOf(trial)) && !trial.partOf)
+      .filter((trial) => lists.includes(listOf(trial)) && !isListedWithCause(trial))
       .map((trial) => trialItem(trial, report));
   const replayed = (wanted: string): readonly ChangeItem[] =>
     replays

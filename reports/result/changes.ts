@@ -1,5 +1,6 @@
 /** What a run says about change: how it compares with stored plans, and with a baseline. */
 import type { Tally } from '../../models/check';
+import type { Excused } from './excuses';
 
 export type { Tally };
 
@@ -26,7 +27,7 @@ export interface Replay {
 }
 
 /** The result of trying one finding on both builds. */
-export interface Trial {
+export interface Trial extends Excused {
   readonly signature: string;
   readonly title: string;
   /** An open failure is `untried` if the target showed it, and `undecided` if the baseline did. */
@@ -39,8 +40,6 @@ export interface Trial {
   readonly partOf?: string;
   /** In a table: the request and the log of a crash, or what a row has observed. */
   readonly lines?: readonly string[];
-  /** In a table: the reason and the expiry date, if known.yaml accepts it. */
-  readonly known?: string;
 }
 
 /** How much of two records was compared. */
@@ -51,7 +50,7 @@ export interface RecordSummary {
   readonly varying: number;
   /** The requests, rows and parts that the store or the target lacks. */
   readonly skipped: readonly { readonly reason: string; readonly count: number }[];
-  /** The parts for which there was no time, or which a stored record lacks. */
+  /** The parts for which there was no time, or which a stored record predates. */
   readonly omitted?: { readonly parts: readonly string[]; readonly advice: string };
 }
 

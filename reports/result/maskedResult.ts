@@ -17,7 +17,7 @@ const ownInResults = pathsTo(
   // These describe checks and findings.
   'id promise verdict symptomOf shows evidence kind signature aliases names category traits effect',
   'trigger scenario point place plan outcome role member process exit function line afterRestart',
-  'neededFaults breaks',
+  'neededFaults breaks facts excuse.reason',
   'reasonPatterns level formerSignature differsFrom caller formerPlace marks explainedBy partOf',
   // The titles of counterexamples and of changed responses are missing, as they quote the store.
   '^title plainTitle (?:properties|findings?|trial|replays|series).title',

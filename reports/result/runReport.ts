@@ -10,6 +10,7 @@ import type { Finding, RequiredEvidence } from '../../models/check';
 import type { ApiRows } from './apiRows';
 import type { Reach, RecordSummary, Replay, ResponseChange, Trial } from './changes';
 import type { DrillFigures } from './drills';
+import type { Excuse } from './excuses';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../../src/base/helpers/lists';
 import type { Shard } from '../../src/base/helpers/shard';
@@ -141,7 +142,9 @@ export interface PropertyResult {
   readonly shows?: 'doubled' | 'missing' | 'unordered';
   /** The id of the failed check that caused this failure. */
   readonly symptomOf?: string;
-  /** For a failure that does not fail the run: the entry of known.yaml, or its trial. */
+  /** Why this failure does not fail the run. Missing in results that older versions stored. */
+  readonly excuse?: Excuse;
+  /** That reason for people, or why a comparison has not decided the failure. */
   readonly known?: string;
   /** For a failure whose entry in known.yaml no longer applies: says when that expired. */
   readonly expiry?: string;
@@ -295,8 +298,11 @@ export interface RunReport {
 export const checkStates = ['fail', 'unknown', 'known', 'ok', 'skipped'] as const;
 export type CheckState = (typeof checkStates)[number];
 
-export function stateOf({ verdict, known }: Pick<PropertyResult, 'verdict' | 'known'>): CheckState {
-  return known === undefined ? verdict : 'known';
+type Decided = Pick<PropertyResult, 'verdict' | 'known' | 'excuse' | 'trial'>;
+
+export function stateOf({ verdict, known, excuse, trial }: Decided): CheckState {
+  if (known === undefined) return verdict;
+  return excuse === undefined && trial?.outcome === 'untried' ? 'unknown' : 'known';
 }
 
 export function faultCountOf({ faults }: Pick<RunReport, 'faults'>): number {
@@ -313,9 +319,7 @@ export function peakMemoryMiB(series: readonly Series[]): number {
  * Returns `fail` if any check failed, else `unknown` if any is inconclusive. A run without a pass
  * is `ok` only if it has known failures, and those kept no check from its verdict.
  */
-export function overallVerdict(
-  properties: readonly Pick<PropertyResult, 'verdict' | 'known'>[],
-): Verdict {
+export function overallVerdict(properties: readonly Decided[]): Verdict {
   const states = properties.map(stateOf);
   const worst = (['fail', 'unknown', 'ok'] as const).find((one) => states.includes(one));
   const isComplete = properties.every(({ verdict }) => verdict !== 'unknown');
@@ -327,9 +331,7 @@ export function hasVerdict({ verdict }: Pick<PropertyResult, 'verdict'>): boolea
 }
 
 /** Whether a run has inconclusive checks and none that passed or failed. */
-export function hasNoVerdict(
-  properties: readonly Pick<PropertyResult, 'verdict' | 'known'>[],
-): boolean {
+export function hasNoVerdict(properties: readonly Decided[]): boolean {
   const isConclusive = properties.some(hasVerdict);
   return !isConclusive && properties.some(({ verdict }) => verdict === 'unknown');
 }

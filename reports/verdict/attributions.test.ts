@@ -1,6 +1,7 @@
 /** Tests the names of single defects of etcd, and that older names of them keep working. */
 import { findingKinds, findingOf, type Finding, type FindingKind } from '../../models';
-import { parseKnownFailures, withKnown } from './known/knownFailures';
+import { decide } from './decide';
+import { parseKnownFailures } from './known/knownFile';
 import type { RunReport } from '../result/runReport';
 import { causeMarkdown } from '../write/markdown';
 import { diagnose } from './diagnose';
@@ -51,7 +52,7 @@ it.each([
   ['firstEvents', 'own'],
 ] as const)('known.yaml accepts the defect %s by the name %s', (name, entry) => {
   const known = parseKnownFailures(`- { finding: ${entry}, reason: accepted, until: 2027-03-31 }`);
-  expect(withKnown(runs[name], known, '2026-12-31').properties[0]!.known).toMatch(/^accepted/);
+  expect(decide(runs[name], known, '2026-12-31').properties[0]!.known).toMatch(/^accepted/);
 });
 
 it('a defect that is not reported upstream has no link to an issue', () => {

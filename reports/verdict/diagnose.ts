@@ -8,9 +8,10 @@
 import type { Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
 import { groupBy } from '../../src/base/helpers/lists';
-import { reasonFor, expiryDateFrom, knownLine, storedSignature } from './known/knownLines';
+import { reasonFor, expiryDateFrom, joinedEntry, storedSignature } from './known/knownLines';
 import { placeOf, checkIdOf, targetNameOf } from '../result/checkNames';
-import type { PropertyResult } from '../result/runReport';
+import { isFailedRestore } from '../result/drills';
+import { stateOf, type PropertyResult } from '../result/runReport';
 import { failuresOf, type DiagnosisInput, type CheckFailure } from './failures';
 import { describeCrashed, describeEffect, describeTrigger } from './measuredText';
 import { hasTargets } from './overview';
@@ -120,21 +121,17 @@ function causeOf(
   const measured = roots.map((one) => one.finding).find(({ controls }) => controls) ?? finding;
   const title = vulnerability ? publicTitle(witness) : finding.title;
   const signature = issue?.id ?? finding.signature;
-  // In known.yaml, one entry covers a failure and its symptoms, but each crash needs its own.
+  // An entry covers the symptoms of a failure, but it must name each crash.
   const crashes = effects.map((one) => one.finding).filter(({ crash }) => crash !== undefined);
-  const knownEntries = [
-    {
-      signature,
-      reason: (finding.crash ? undefined : issue?.title) ?? reasonFor({ ...finding, title }),
-    },
-    ...crashes.map((finding) => ({ signature: finding.signature, reason: reasonFor(finding) })),
-  ];
-  const [until, target] = [expiryDateFrom(run.startedAt), targetNameOf(witness)];
-  const lines = knownEntries.flatMap(({ signature: name, reason }) =>
-    until
-      ? knownLine({ finding: storedSignature(name), reason, until, ...(target && { target }) })
-      : [],
-  );
+  const entry = {
+    finding: storedSignature(signature),
+    reason: (finding.crash ? undefined : issue?.title) ?? reasonFor({ ...finding, title }),
+    until: expiryDateFrom(run.startedAt),
+    target: targetNameOf(witness),
+    also: crashes.map((crash) => storedSignature(crash.signature)),
+    facts: roots.flatMap((one) => one.finding.facts ?? []),
+  };
+  const needsEntry = stateOf(witness) !== 'known' && !witness.expiry && !isFailedRestore(witness);
   return {
     // Scripts compare the keys of runs, so a key stays when the id of its issue is corrected.
     key: issueWithId(issue?.id)?.formerId ?? issue?.id ?? keyOf(mainFailure),
@@ -153,7 +150,7 @@ function causeOf(
     isSentByKubernetes: measured.isSentByKubernetes === true || undefined,
     vulnerability,
     again: reproduceCommand(witness, witness.origin ?? run),
-    knownYaml: witness.known === undefined ? [...new Set(lines)] : [],
+    ...joinedEntry(needsEntry && entry.until ? [entry] : []),
     known: witness.known,
     places: [...new Set(properties.flatMap((result) => placeOf(result) ?? []))],
     witness,

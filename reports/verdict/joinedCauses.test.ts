@@ -1,7 +1,7 @@
 /** A store that loses its writes at every restart has one finding for that. */
 import { findingOf } from '../../models/check';
 import { findingKinds } from '../../models/findingKinds';
-import { withKnown } from './known/knownFailures';
+import { decide } from './decide';
 import { diagnose } from './diagnose';
 import { legacyFailure, reportWith } from './testing';
 
@@ -21,10 +21,10 @@ const consequences = [
   failure('explore/restart', 'missing', { traits: ['kill'] }),
 ];
 
-it('losses after restarts join the loss by a plain kill, and keep their known.yaml entries', () => {
+it('losses after restarts join the loss by a plain kill, and its entry names each of them', () => {
   const causes = diagnose(reportWith(byKill, ...consequences));
-  expect(causes.map(({ symptoms, knownYaml }) => [symptoms.length, knownYaml.length])).toEqual([
-    [3, 4],
+  expect(causes.map(({ symptoms, entry }) => [symptoms.length, entry!.also!.length])).toEqual([
+    [3, 3],
   ]);
 });
 
@@ -42,7 +42,7 @@ it.each([
 
 it('accepting the loss by a kill does not accept the joined findings', () => {
   const known = [{ finding: 'sweep', reason: 'accepted', until: '2030-01-01' }];
-  const { properties } = withKnown(reportWith(byKill, ...consequences), known, '2027-01-01');
+  const { properties } = decide(reportWith(byKill, ...consequences), known, '2027-01-01');
   expect(properties.filter((one) => one.known).map(({ id }) => id)).toEqual(['sweep']);
 });
 

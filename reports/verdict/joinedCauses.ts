@@ -1,10 +1,11 @@
 /**
  * Joins the findings that probably have one cause: a wrong row of the conformance table, or a loss
  * of writes at every kill. Many tests then fail in their own ways, without showing a second defect.
- * Each joined finding keeps its entry for known.yaml, since the link is only probable.
+ * The link is only probable, so the entry for known.yaml names each of the joined findings.
  */
 import { groupBy } from '../../src/base/helpers/lists';
 import { placeOf } from '../result/checkNames';
+import { joinedEntry } from './known/knownLines';
 import type { RootCause } from './rootCause';
 
 const lossKinds = ['lost', 'missing', 'rolledBack', 'changed-by-restart'];
@@ -78,10 +79,10 @@ function join(
 ): readonly RootCause[] {
   if (!causes.includes(root)) return causes;
   const symptoms = [root.symptoms, ...joined.flatMap((one) => [one.properties, one.symptoms])];
-  const knownYaml = [root, ...joined].flatMap((one) => one.knownYaml);
+  const entry = joinedEntry([root, ...joined].flatMap((one) => one.entry ?? []));
   return causes
     .filter((cause) => !joined.includes(cause))
-    .map((cause) => (cause === root ? { ...root, symptoms: symptoms.flat(), knownYaml } : cause));
+    .map((cause) => (cause === root ? { ...root, symptoms: symptoms.flat(), ...entry } : cause));
 }
 
 /** The title of a situation, or a fault, would claim more than a cause that needs neither. */

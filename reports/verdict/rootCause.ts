@@ -2,6 +2,7 @@
 import type { Category, Finding, Trigger } from '../../models/check';
 import type { PropertyResult } from '../result/runReport';
 import type { Upstream } from '../defects/upstream';
+import type { KnownFailure } from './known/knownLines';
 import type { PossibleVulnerability } from './vulnerability';
 
 export interface RootCause {
@@ -31,9 +32,11 @@ export interface RootCause {
   readonly vulnerability: PossibleVulnerability | undefined;
   /** The command that reproduces the defect by rerunning only the test that found it. */
   readonly again: string | undefined;
-  /** The known.yaml entries that would cover this defect. */
+  /** The entry that would accept it, unless it is excused or no new entry could do that. */
+  readonly entry: KnownFailure | undefined;
+  /** That entry as a line of known.yaml; empty without one. */
   readonly knownYaml: readonly string[];
-  /** Set if known.yaml covers the defect: the reason and the expiry date. */
+  /** Says why the defect does not fail the run, if it does not. */
   readonly known: string | undefined;
   /** The affected target, in a report of several targets. */
   readonly target?: string | undefined;

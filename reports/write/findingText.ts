@@ -162,7 +162,7 @@ export function reportTitle(report: Summarized, causes: readonly RootCause[]): s
 
 /** Converts a finding for result.json, replacing its check results with their ids. */
 export function causeRecord(cause: RootCause): object {
-  const { witness, properties, symptoms, crashTitle = cause.title, ...rest } = cause;
+  const { witness, properties, symptoms, entry: _, crashTitle = cause.title, ...rest } = cause;
   return {
     ...rest,
     title: crashTitle,

@@ -18,7 +18,8 @@ export function nextCommandLines(
 ): readonly string[] {
   const { invocation, properties } = report;
   const show = `crucible report ${shellWord(directory)}`;
-  const [worst] = diagnose(report).filter((cause) => cause.known === undefined);
+  const failing = diagnose(report).filter((cause) => cause.known === undefined);
+  const [worst] = failing;
   const isPassed = overallVerdict(properties) === 'ok';
   const has = (name: string): boolean =>
     invocation?.options.some(({ flag }) => flag === name) ?? false;
@@ -32,7 +33,7 @@ export function nextCommandLines(
       properties.some(({ verdict }) => verdict !== 'ok') && `${show} --rows`,
     'Reproduce finding 1': worst?.again,
     'Accept these findings, so that only new ones fail a run':
-      worst !== undefined &&
+      failing.some(({ entry }) => entry) &&
       !report.isInterrupted &&
       `${show} --known ${shellWord(known?.path ?? 'known.yaml')} --update-known --show`,
     'Run again, and fail only on new findings': isNewlyAccepted && again({}),

@@ -4,15 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { findingKinds, findingOf } from '../../models';
-import {
-  chatMessageOf,
-  failed,
-  inconclusive,
-  passed,
-  withKnown,
-  writeNights,
-  writeReports,
-} from '..';
+import { chatMessageOf, failed, inconclusive, passed, decide, writeNights, writeReports } from '..';
 import type { PropertyResult } from '../result/runReport';
 import { sampleReport } from '../result/testing';
 import { writeJunit } from './junit';
@@ -50,7 +42,7 @@ it('JUnit has an error only if nothing was checked, since the exit code is 2', (
 
 it('the chat message says that a failure is no longer accepted because its entry expired', () => {
   const known = [{ finding: 'lost', reason: 'we upgrade soon', until: '2026-12-30' }];
-  const messageOn = (day: string) => chatMessageOf(withKnown(reportOf(pass, loss), known, day));
+  const messageOn = (day: string) => chatMessageOf(decide(reportOf(pass, loss), known, day));
   expect(messageOn('2026-12-31')).toContain('expired after 2026-12-30');
   expect(messageOn('2026-12-30')).not.toContain('expired');
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { findingKinds, findingOf } from '../../models';
 import { failed, type MarkableReport } from '../../reports';
-import { markKnown, openKnownFile, type KnownFile, knownFlags } from './knownOptions';
+import { decideWith, openKnownFile, type KnownFile, knownFlags } from './knownOptions';
 import { newCommand } from './flags';
 
 const DIRECTORY = mkdtempSync(join(tmpdir(), 'known-options-'));
@@ -38,7 +38,9 @@ test('--known reads its file in any supported encoding', () => {
     return parsed('--known', file).entries;
   };
   const utf8 = known(entry);
-  expect(utf8).toEqual([{ promise: 'watch-prev-kv', reason: 'für später', until: '2027-03-31' }]);
+  expect(utf8).toMatchObject([
+    { promise: 'watch-prev-kv', reason: 'für später', until: '2027-03-31' },
+  ]);
   expect(known(`\ufeff${entry}`)).toEqual(utf8);
   expect(known(Buffer.from(`\ufeff${entry}`, 'utf16le'))).toEqual(utf8);
   expect(() => known(Buffer.from(entry, 'latin1'))).toThrow('save the file as UTF-8');
@@ -49,7 +51,7 @@ test('--known accepts a missing file only with --update-known, which creates it'
   const file = join(DIRECTORY, 'ci', 'new.yaml');
   expect(() => parsed('--known', file)).toThrow('--update-known creates it');
   expect(() => parsed('--update-known')).toThrow('needs --known FILE');
-  const markedReport = markKnown(run, parsed('--known', file, '--update-known'));
+  const markedReport = decideWith(run, parsed('--known', file, '--update-known'));
   expect(markedReport.properties[0]!.known).toContain('Acknowledged writes were lost');
   expect(log).toBe(`${file}: added lost: Acknowledged writes were lost\n`);
   expect(parsed('--known', file).entries).toMatchObject([{ finding: 'lost' }]);
@@ -61,7 +63,7 @@ test('--update-known keeps a symlink, the file mode, and edits made during the r
   symlinkSync(file, link);
   const known = openKnownFile(link, true);
   writeFileSync(file, '- stale\n');
-  markKnown(run, known);
+  decideWith(run, known);
   expect(readFileSync(file, 'utf8')).toMatch(/^- stale\n- \{ finding: lost, /);
   expect(lstatSync(link).isSymbolicLink()).toBe(true);
   expect(lstatSync(file).mode & 0o777).toBe(0o600);
@@ -70,7 +72,7 @@ test('--update-known keeps a symlink, the file mode, and edits made during the r
 test('--update-known leaves the file unchanged if the run is interrupted', () => {
   const file = join(DIRECTORY, 'interrupted.yaml');
   writeFileSync(file, '# Ours.\n');
-  expect(markKnown(run, openKnownFile(file, true), true).properties[0]!.known).toBeUndefined();
+  expect(decideWith(run, openKnownFile(file, true), true).properties[0]!.known).toBeUndefined();
   expect(readFileSync(file, 'utf8')).toBe('# Ours.\n');
   expect(log).toContain('interrupted');
 });
@@ -85,7 +87,7 @@ it.each<[string, (text: string) => Buffer]>([
   const path = join(DIRECTORY, 'form.yaml');
   const updated = (content: string | Buffer): Buffer => {
     writeFileSync(path, content);
-    markKnown(run, openKnownFile(path, true));
+    decideWith(run, openKnownFile(path, true));
     return readFileSync(path);
   };
   const text = '# Caf\xe9\n- other\n';
@@ -98,7 +100,7 @@ it.each<[string, (text: string) => Buffer]>([
 it('an update creates the file to which a dangling link points', () => {
   const link = join(DIRECTORY, 'dangling.yaml');
   symlinkSync('later.yaml', link);
-  markKnown(run, openKnownFile(link, true));
+  decideWith(run, openKnownFile(link, true));
   expect(lstatSync(link).isSymbolicLink()).toBe(true);
   expect(readFileSync(join(DIRECTORY, 'later.yaml'), 'utf8')).toContain('finding: lost');
 });

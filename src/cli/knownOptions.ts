@@ -1,18 +1,15 @@
 /** `--known` and `--update-known`: reads the file before a run, and updates it after one. */
 import { accessSync, constants, existsSync, mkdirSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import {
+  decide,
   parseKnownFailures,
   updateKnown,
-  withKnown,
   type KnownFailure,
   type MarkableReport,
 } from '../../reports';
-import {
-  describeExpiry,
-  isCurrent,
-  unmatchableNotes,
-} from '../../reports/verdict/known/knownFailures';
+import { describeExpiry, isCurrent } from '../../reports/verdict/known/knownFailures';
+import { unmatchableNotes } from '../../reports/verdict/known/knownNotes';
 import { KNOWN_BYTES_MAX, today } from '../../reports/verdict/known/knownLines';
 import { acceptedPlans } from '../../reports/verdict/known/storedPlans';
 import { realPathOf, rewriteText } from '../base/runtime/writeAtomically';
@@ -29,6 +26,8 @@ export interface KnownFile {
   readonly entries: readonly KnownFailure[];
   /** Whether `--update-known` was given. */
   readonly isUpdated: boolean;
+  /** Whether an update also accepts the known defects of an etcd release. Default true. */
+  readonly acceptsRelease?: boolean;
 }
 
 export const knownFlag = {
@@ -58,7 +57,7 @@ export function openKnownFile(path: string, isUpdated: boolean): KnownFile {
     } else if (!existsSync(path)) {
       throw new Error('there is no such file; a run with --update-known creates it');
     }
-    const entries = parseKnownFailures(textOf(path));
+    const entries = parseKnownFailures(textOf(path), basename(path));
     const expired = entries.filter((entry) => !isCurrent(entry, today())).map(describeExpiry);
     for (const note of [...unmatchableNotes(entries), ...expired]) printWarning(`${path}: ${note}`);
     return { path, entries, isUpdated };
@@ -69,31 +68,30 @@ function textOf(path: string): string {
   return existsSync(path) ? readText(path, KNOWN_BYTES_MAX) : '';
 }
 
-/** Marks the report's known failures. With `--update-known`, it updates the file first. */
-export function markKnown<T extends MarkableReport>(
+/** Decides which failures are excused. With `--update-known`, it updates the file first. */
+export function decideWith<T extends MarkableReport>(
   report: T,
   known: KnownFile | undefined,
   isInterrupted = false,
 ): T {
-  if (known === undefined) return report;
-  if (known.isUpdated && isInterrupted)
+  if (known?.isUpdated && isInterrupted)
     printWarning(`${known.path}: not updated, because the run was interrupted`);
-  const { entries } = isInterrupted ? known : accept([report], known);
-  return withKnown(report, entries, today());
+  const file = known && !isInterrupted ? accept([report], known) : known;
+  return decide(report, file?.entries ?? [], today());
 }
 
 /** With `--update-known`, adds the findings of these runs to the file. Returns its new state. */
 export function accept(reports: readonly MarkableReport[], known: KnownFile): KnownFile {
   if (!known.isUpdated) return known;
-  const { path } = known;
+  const { path, acceptsRelease } = known;
   const messages: string[] = [];
   let { entries } = known;
   try {
     // Read the file again, because a user or another run may have changed it since.
     const oldText = textOf(path);
-    const { text, messages: changes } = updateKnown(oldText, reports, today());
+    const { text, messages: changes } = updateKnown(oldText, reports, today(), acceptsRelease);
     messages.push(...changes);
-    const newEntries = parseKnownFailures(text);
+    const newEntries = parseKnownFailures(text, basename(path));
     const plans = new Map(reports.flatMap((report) => [...acceptedPlans(report, newEntries)]));
     const count = storePlans(planFolderOf(path), plans);
     if (count > 0)

@@ -8,7 +8,7 @@ import { findingKinds, findingOf } from '../../models';
 import { failed } from '../../reports';
 import { writeJson } from '../../reports/write/json';
 import { storedBy, versionsWith } from '../../properties/stored/testing/versions';
-import { unmatchableNotes } from '../../reports/verdict/known/knownFailures';
+import { unmatchableNotes } from '../../reports/verdict/known/knownNotes';
 import { openKnownFile } from './knownOptions';
 import { earlierDefects } from './knownPlans';
 

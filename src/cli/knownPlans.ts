@@ -15,8 +15,9 @@ import type { KnownFailure } from '../../reports';
 import type { StoredPlan } from '../../reports/result/changes';
 import { isCurrent } from '../../reports/verdict/known/knownFailures';
 import { today } from '../../reports/verdict/known/knownLines';
+import { namesOfEntry } from '../../reports/verdict/known/knownNames';
 import { storedRuns } from '../../reports/result/storedRuns';
-import { isPlanOf, plansOfRun, withoutFixed } from '../../reports/verdict/known/storedPlans';
+import { nameOfPlan, plansOfRun, withoutFixed } from '../../reports/verdict/known/storedPlans';
 import { rewriteText } from '../base/runtime/writeAtomically';
 import { orUsageError } from '../base/runtime/command/usageError';
 import { readText } from '../base/runtime/textFile';
@@ -55,7 +56,7 @@ export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefec
   const current = known?.entries.filter((entry) => isCurrent(entry, today())) ?? [];
   return {
     plans: [...accepted, ...seen],
-    accepted: current.flatMap(({ finding }) => finding ?? []),
+    accepted: current.flatMap(namesOfEntry),
     isBlind: blind,
     isReadOnly: earlier === undefined && !known?.isUpdated,
   };
@@ -94,19 +95,19 @@ function readPlans(folder: string, entries: readonly KnownFailure[]): readonly S
     .sort()
     .flatMap((file) => {
       const path = join(folder, file);
-      const own = entries.filter((entry) => isPlanOf(entry, file));
+      const own = entries.filter((entry) => nameOfPlan(entry, file));
       if (own.length === 0) {
         printWarning(`${path} is not replayed, since no known failure has its name`);
         return [];
       }
       const plan = usablePlan(path, () => readText(path, planLimits.characters));
       if (plan === undefined) return [];
-      return own.map(({ finding, target }) =>
+      return own.map((entry) =>
         orUsageError(path, () => {
           // A run replays all of these plans, so the limits of one plan hold for their sum.
           total = added(total, plan.amounts);
           assertWithinLimits(total, 'with this one, the plans of the folder have');
-          return { names: [finding!], text: plan.text, target };
+          return { names: [nameOfPlan(entry, file)!], text: plan.text, target: entry.target };
         }),
       );
     });

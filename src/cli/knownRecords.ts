@@ -1,6 +1,6 @@
 /** The stored records beside known.yaml: one for each store and profile that shares the file. */
 import { existsSync, mkdirSync } from 'node:fs';
-import { dirname, join, parse } from 'node:path';
+import { dirname, join, parse, relative } from 'node:path';
 
 import type { StoredRecord } from '../../chaos/suites/record/facts';
 import { parseRecord, recordText } from '../../chaos/suites/record/recordFile';
@@ -14,20 +14,26 @@ import { printWarning } from './output';
 
 const RECORD_BYTES_MAX = 64 * MIB;
 
-/** Returns `known.records/etcd.jsonl` for `known.yaml` and the store `etcd`. */
-export function recordFileOf(knownFile: string, store: string, profile: string): string {
+/**
+ * Returns `known.records/etcd.jsonl` for `known.yaml` and the store `etcd`. A cluster file without
+ * a name is known by its path from known.yaml. Earlier versions took that path as it was typed.
+ */
+export function recordFileOf(
+  knownFile: string,
+  store: { readonly name: string; readonly isPath: boolean },
+  profile: string,
+): string {
   const { dir, name } = parse(knownFile);
-  const words = store.replaceAll(/[^\p{L}\p{N}]+/gu, '-').slice(0, 60);
-  return join(dir, `${name}.records`, `${words}${profile === 'etcd' ? '' : `.${profile}`}.jsonl`);
+  const path = relative(dir, store.name);
+  const files = (store.isPath ? [path, `./${path}`, store.name] : [store.name]).map((spelling) => {
+    const words = spelling.replaceAll(/[^\p{L}\p{N}]+/gu, '-').slice(0, 60);
+    return join(dir, `${name}.records`, `${words}${profile === 'etcd' ? '' : `.${profile}`}.jsonl`);
+  });
+  return files.find(existsSync) ?? files[0]!;
 }
 
 /** @throws UsageError if the file is damaged, since a job must not pass without its record. */
-export function readRecord(file: string): StoredRecord | undefined {
-  if (!existsSync(file)) {
-    if (existsSync(dirname(file)))
-      printWarning(`${file} is missing, so only the table is checked; --update-known stores it`);
-    return undefined;
-  }
+export function readRecord(file: string): StoredRecord {
   try {
     return parseRecord(readText(file, RECORD_BYTES_MAX));
   } catch (error) {

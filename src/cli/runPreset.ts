@@ -1,13 +1,16 @@
 /** Runs the tests that the flags of `verify`, `chaos` or `replay` select, and prints the result. */
-import { TargetError, type TargetChoice } from '../../chaos';
+import { scenarios, TargetError, type TargetChoice } from '../../chaos';
+import { NIGHT_MINUTES_MAX } from '../../chaos/time/budget';
 import { thisMachine } from '../../chaos/time/machine';
 import { runWithCoverage } from '../../chaos/cluster/coverage/reach';
 import { buildOf } from '../../chaos/run/build';
 import { titleOf } from '../../chaos/run/collect';
+import { isTimed } from '../../chaos/run/kinds/scenarios';
 import { run } from '../../chaos/run/run';
 import { select, type Preset, type Selectors } from '../../chaos/run/select';
 import type { Progress } from '../../chaos/run/test';
 import type { CliInvocation, RunReport } from '../../reports';
+import { ACCEPTED_PREFIX } from '../../reports/nights/builds';
 import type { Shard } from '../base/helpers/shard';
 import { startTask } from '../base/runtime/command/interrupt';
 import { kubernetesCheck } from '../simulator/sweep/kubernetesCheck';
@@ -35,9 +38,10 @@ export const surroundings = { buildOf, checkBinaries, machine: thisMachine };
 
 export async function runPreset(
   preset: Preset,
-  options: PresetOptions,
+  given: PresetOptions,
   invocation: CliInvocation,
 ): Promise<void> {
+  const options = preset === 'chaos' ? withNightLimit(given) : given;
   const { profile, members: memberCount, shard, diff, known } = options;
   using task = startTask();
   const { print, signal } = task;
@@ -95,6 +99,15 @@ export async function runPreset(
     };
   });
   finishRun(finished, options, task);
+}
+
+/** Old copies of nightly.sh give only `--minutes`, which then means the time of their search. */
+function withNightLimit(options: PresetOptions): PresetOptions {
+  const { baseline, minutes, searchMinutes, only = [] } = options;
+  const isSearch = scenarios.every((one) => isTimed(one) || !only.includes(one.name));
+  if (!baseline?.startsWith(ACCEPTED_PREFIX) || !minutes || searchMinutes || !isSearch)
+    return options;
+  return { ...options, searchMinutes: minutes, minutes: Math.max(minutes, NIGHT_MINUTES_MAX) };
 }
 
 /** Says why processes replace the containers, if they do. @throws if the target is unavailable. */

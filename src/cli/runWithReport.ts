@@ -24,7 +24,7 @@ import {
 } from '../../reports';
 import { maskedResult } from '../../reports/result/maskedResult';
 import { notifyRunFinished, type NotifyOptions } from './notify';
-import { markKnown, type KnownFile } from './knownOptions';
+import { decideWith, type KnownFile } from './knownOptions';
 import type { Shard } from '../base/helpers/shard';
 import { maskFilesIn } from '../base/runtime/secretFiles';
 
@@ -171,7 +171,7 @@ export async function runWithReport(
   try {
     if (refusal) throw refusal;
     const result = await run(directory, { title: plan.title, command, onTarget });
-    report = markKnown({ ...result, target: targetOf(result) }, plan.known, plan.signal?.aborted);
+    report = decideWith({ ...result, target: targetOf(result) }, plan.known, plan.signal?.aborted);
     const withScripts = await withScriptRuns(report, {
       builds: plan.builds,
       signal: plan.signal,

@@ -1,8 +1,8 @@
 /** Runs the CI templates on fake builds. docs/benchmarks.md has the rates of drawn stories. */
 import { Random } from '../../chaos/time/random';
 import { findingKinds, findingOf } from '../../models';
+import type { Excuse } from '../../reports/result/excuses';
 import { fixedDefects, type FakeDefect } from './testing/stories/templates/defects';
-import { allExcuses } from './testing/stories/templates/excuses';
 import { FakeBuild } from './testing/stories/templates/fakeBuild';
 import { tell, type Story } from './testing/stories/templates/story';
 import { Workplace } from './testing/stories/templates/workplace';
@@ -23,48 +23,48 @@ function storyOf(changed: string, old: string, more: Partial<Story> = {}): Story
   return { ...usual, minutes: 10, slowness: 1, oldRates: [1], defects, ...more };
 }
 
-const stall = { from: 9, length: 1 };
-const green: Readonly<Record<string, Story>> = {
-  'it follows from an excused failure': storyOf('nothing', 'lost writes'),
-  'an earlier night has reported it': storyOf('nothing', 'lost writes', {
-    template: 'unchanged nights',
-  }),
-  'a night only names a deviation of the API': storyOf('nothing', 'wrong deletes', {
-    template: 'night',
-  }),
-  'it is a rare race that is listed': storyOf('listed race', 'nothing', { change: 'once' }),
-  'it is rare, and like a failure of both builds': storyOf('other missed events', 'missed events', {
-    change: 'once',
-    minutes: 20,
-  }),
-  'a search found it in both builds': storyOf('nothing', 'wrong deletes'),
-  'its plan fails on both builds': storyOf('nothing', 'saved situation'),
-  'its row fails on both builds': storyOf('nothing', 'row of events'),
-  'its test fails on both builds': storyOf('nothing', 'coded situation'),
-  'it is accepted, and listed as new': storyOf('listed race', 'nothing', {
-    change: 'new',
-    accepted: 'the table',
-  }),
-  'its check is accepted': storyOf('nothing', 'missed events', { accepted: 'a check' }),
-  'torn transactions are accepted': storyOf('nothing', 'unordered transactions', {
-    accepted: 'torn transactions',
-  }),
-  'the requests of its row are accepted': storyOf('nothing', 'row of an option', {
-    accepted: 'a request',
-  }),
-  'a listed defect is accepted': storyOf('nothing', 'listed race', { accepted: 'the table' }),
-  'an accepted row covers it': storyOf('nothing', 'row of an option', { accepted: 'a run' }),
-  'it repeats a stored plan': storyOf('nothing', 'wrong deletes', { accepted: 'a run' }),
-  'its panic is accepted': storyOf('nothing', 'panic', { accepted: 'a run' }),
-  'its signature is accepted': storyOf('nothing', 'missed events', { accepted: 'a run' }),
-  'the timeout of a plan did not recur': storyOf('nothing', 'nothing', { stall }),
-  'the timeout of a situation did not recur': storyOf('nothing', 'nothing', { stall }),
+const acceptedRegression = storyOf('missed events', 'nothing', {
+  change: 'new',
+  accepted: 'a check',
+});
+/** The compiler asks for a story of each new reason. */
+const green: Readonly<Record<Excuse['reason'], readonly Story[]>> = {
+  entry: [
+    storyOf('nothing', 'missed events', { accepted: 'a run' }),
+    storyOf('nothing', 'panic', { accepted: 'a run' }),
+    storyOf('nothing', 'wrong deletes', { accepted: 'a run' }),
+    storyOf('nothing', 'missed events', { accepted: 'a check' }),
+    storyOf('nothing', 'unordered transactions', { accepted: 'torn transactions' }),
+  ],
+  trigger: [storyOf('nothing', 'row of an option', { accepted: 'a request' })],
+  release: [storyOf('nothing', 'listed race', { accepted: 'the table' })],
+  consequence: [storyOf('nothing', 'lost writes')],
+  baseline: ['wrong deletes', 'saved situation', 'row of events', 'coded situation'].map((old) =>
+    storyOf('nothing', old),
+  ),
+  rare: [
+    storyOf('listed race', 'nothing', { change: 'once' }),
+    storyOf('other missed events', 'missed events', { change: 'once', minutes: 20 }),
+  ],
+  earlierNight: [storyOf('nothing', 'lost writes', { template: 'unchanged nights' })],
+  apiDeviation: [storyOf('nothing', 'wrong deletes', { template: 'night' })],
 };
 
-it.each(allExcuses)('a run that saw a failure is green if %s', async (excuse) => {
-  const { code, excuses } = await tell(green[excuse]!, 1);
-  expect([code, excuses]).toEqual([0, expect.arrayContaining([excuse])]);
-  expect(allExcuses).toEqual(expect.arrayContaining([...excuses]));
+it.each(Object.entries(green).flatMap(([reason, all]) => all.map((one) => [reason, one] as const)))(
+  'a run that saw a failure is green with the excuse %s (%#)',
+  async (reason, story) => {
+    const { code, excuses } = await tell(story, 1);
+    expect([code, excuses]).toEqual([0, expect.arrayContaining([reason])]);
+  },
+);
+
+it('a timeout that does not recur is no failure, and needs no excuse', async () => {
+  const stall = { from: 9, length: 1 };
+  const { code, excuses, report } = await tell(storyOf('nothing', 'nothing', { stall }), 1);
+  expect([code, excuses]).toEqual([0, []]);
+  expect(report.properties.flatMap(({ evidence }) => Object.keys(evidence.counts ?? {}))).toEqual(
+    expect.arrayContaining(['inconclusive', 'inconclusive cases']),
+  );
 });
 
 it.each([
@@ -75,6 +75,7 @@ it.each([
   ['row of events', 'row of an option', {}],
   ['saved situation', 'lost writes', {}],
   ['listed race', 'nothing', {}],
+  ['listed race', 'nothing', { accepted: 'the table' }],
 ] as const)('new %s fail the run, beside the old %s and with %j', async (changed, old, more) => {
   expect((await tell(storyOf(changed, old, { ...more, change: 'new' }), 1)).code).toBe(1);
 });
@@ -95,7 +96,7 @@ it.each([
 );
 
 it('the headline of a run with an accepted regression does not deny it', async () => {
-  const { output } = await tell(green['it is accepted, and listed as new']!, 1);
+  const { output } = await tell(acceptedRegression, 1);
   expect(output).toContain('Only accepted regressions against the baseline');
 });
 

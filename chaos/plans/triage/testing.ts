@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { findingKinds } from '../../../models';
-import { overallVerdict, withKnown, type CheckResult } from '../../../reports';
+import { overallVerdict, decide, type CheckResult } from '../../../reports';
 import { plansOfRun } from '../../../reports/verdict/known/storedPlans';
 import { op } from '../../../src/history';
 import type { Scope } from '../draw/drawPlan';
@@ -87,7 +87,7 @@ export async function job(store: Runner, steps: readonly Step[], setting: Settin
   );
   const target = { name: 'stub', how: '', memberCount: 1 };
   const all = [...results, workResult(workCheck, search, scope, 0)];
-  const { properties } = withKnown({ properties: all, notes: [], target }, known, '2026-12-31');
+  const { properties } = decide({ properties: all, notes: [], target }, known, '2026-12-31');
   const replays = search.replayed.map(({ replay }) => replay);
   return { verdict: overallVerdict(properties), results, replays, plans };
 }

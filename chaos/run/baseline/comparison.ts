@@ -13,14 +13,23 @@ import { groupBy } from '../../../src/base/helpers/lists';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { listed } from '../../../src/base/helpers/words';
 import { nameOfFlag } from '../../plans/format/flags';
-import { BASELINE_SECONDS_MIN, shares, stageShares, type TimeLeft } from '../../time/budget';
+import {
+  BASELINE_SECONDS_MIN,
+  OVERTIME_FACTOR,
+  shares,
+  stageShares,
+  type TimeLeft,
+} from '../../time/budget';
 import type { Build } from '../build';
 import { collect } from '../collect';
+import { withExplanations } from '../explanations';
 import type { Suite } from '../select';
 import { type Side, type Pair, otherSide } from '../../plans/triage/sides';
 import { runTests, type Repeatable, type SessionOptions, type Tested } from '../test';
 import { withoutUsers } from '../../cluster/targets/makeTarget';
 import { OutOfTime } from '../../time/errors';
+import { SAMPLE_MS } from '../../time/schedule/admission';
+import { pause } from '../../time/wait';
 import { blameBaseline, type OpenedBuild } from '../../plans/search/openBuild';
 import { rerunner, type Rerun } from './reruns';
 import { compareRecordsOf, type RecordOutcome } from './recordComparison';
@@ -35,10 +44,11 @@ export interface Baseline {
   readonly failsOnChange: boolean;
 }
 
-/** Returns the results of a report, with those marked that known.yaml accepts. */
-export type Accept = (
-  report: Pick<RunReport, 'properties' | 'target'>,
-) => readonly PropertyResult[];
+/** Says of each result of the target whether known.yaml names it. */
+export type MarkAccepted = <One extends PropertyResult>(
+  results: readonly One[],
+  replays?: RunReport['replays'],
+) => readonly (One & { readonly isAccepted: boolean })[];
 
 interface ComparisonOptions {
   readonly suite: Suite;
@@ -46,13 +56,13 @@ interface ComparisonOptions {
   readonly session: SessionOptions;
   readonly baseline: Baseline;
   readonly timeLeft: TimeLeft;
-  readonly accept: Accept;
+  readonly markAccepted: MarkAccepted;
 }
 
 export interface Comparison extends AsyncDisposable {
   /** Returns the session in which the tests of the target must now run. */
   begin(): SessionOptions | Promise<SessionOptions>;
-  decide(report: RunReport, tested: readonly Tested[]): RunReport | Promise<RunReport>;
+  finish(report: RunReport, tested: readonly Tested[]): RunReport | Promise<RunReport>;
 }
 
 /** @throws UsageError if the baseline does not start. */
@@ -66,7 +76,7 @@ export async function openComparison(options: ComparisonOptions): Promise<Compar
     return {
       ...nothingToEnd,
       begin: () => session,
-      decide: (report) => ({
+      finish: (report) => ({
         ...report,
         baseline: { target: report.target, sinceAccepted: [], findings: [], responses: [] },
       }),
@@ -83,7 +93,7 @@ export async function openComparison(options: ComparisonOptions): Promise<Compar
       return {
         ...nothingToEnd,
         begin: () => session,
-        decide: (report) => ({ ...report, properties: [...report.properties, notComparedResult] }),
+        finish: (report) => ({ ...report, properties: [...report.properties, notComparedResult] }),
       };
     const opened = { target, baseline: await open('baseline').catch(blameBaseline(signal)) };
     return new TwoBuilds(options, builds, opened, scratch);
@@ -101,8 +111,12 @@ class TwoBuilds implements Comparison {
   private recorded!: RecordOutcome;
   /** While tests run, the status line is theirs. */
   private isTesting = true;
+  /** Whether the target's own tests have ended. */
+  private hasTested = false;
   /** Whether a regression is known that fails the run. */
   private isRed = false;
+  /** Whether the records are whole, and differ only in what known.yaml accepts. */
+  private mayPass = false;
   private readonly trialsEnd = new AbortController();
 
   constructor(
@@ -115,7 +129,6 @@ class TwoBuilds implements Comparison {
     const signal = (this.signal = AbortSignal.any([settings.signal, this.stopping.signal]));
     // Every waiting request adds listeners to this signal.
     setMaxListeners(0, signal);
-    abortAfter(this.stopping, options.timeLeft(stageShares.trials));
     const ofTrials = AbortSignal.any([signal, this.trialsEnd.signal]);
     setMaxListeners(0, ofTrials);
     this.rerun = rerunner(builds, { ...settings, signal: ofTrials, directory: scratch }, machine);
@@ -135,7 +148,8 @@ class TwoBuilds implements Comparison {
 
   async begin(): Promise<SessionOptions> {
     const { builds, opened, scratch, signal } = this;
-    const { suite, session, timeLeft, baseline } = this.options;
+    const { suite, session, timeLeft, baseline, markAccepted } = this.options;
+    void this.endInTime();
     const stage = { suite, session, builds, opened, scratch, signal };
     const seconds = timeLeft(stageShares.records);
     this.recorded = await compareRecordsOf({
@@ -143,25 +157,29 @@ class TwoBuilds implements Comparison {
       seconds,
       failsOnChange: baseline.failsOnChange,
     });
+    const { doubt, checks } = this.recorded;
+    this.mayPass =
+      doubt === undefined &&
+      markAccepted(checks).every(({ verdict, isAccepted }) => verdict !== 'fail' || isAccepted);
     const joinSeconds = timeLeft(stageShares.joining) ?? 0;
     return {
       ...this.sessionOf('target', session.settings),
       claimedSeconds: () => (this.isRed ? joinSeconds : 0),
+      overtimeSeconds: () => shares.testsInOvertime * this.overtimeSeconds,
       deadlineSeconds: timeLeft(stageShares[suite.hasLongTests ? 'longTests' : 'target']),
     };
   }
 
-  async decide(report: RunReport, tested: readonly Tested[]): Promise<RunReport> {
+  async finish(report: RunReport, tested: readonly Tested[]): Promise<RunReport> {
     const { trials, recorded, opened } = this;
-    const { accept, baseline, suite, timeLeft } = this.options;
-    this.isTesting = false;
-    const { properties } = report;
-    const target = markedAs(
-      properties,
-      tested.flatMap(({ results }) => results),
-    );
+    const { markAccepted, baseline, suite, timeLeft } = this.options;
+    [this.isTesting, this.hasTested] = [false, true];
+    const { properties, replays } = report;
+    const rows = tested.find(({ validated }) => validated)?.validated?.outcomes ?? new Map();
+    const results = tested.flatMap((one) => one.results);
+    const target = markAccepted(withExplanations(results, rows), replays);
     this.isRed ||= target.some(
-      ({ finding, known }) => !known && finding?.builds?.outcome === 'only',
+      ({ finding, isAccepted }) => !isAccepted && finding?.builds?.outcome === 'only',
     );
     if (this.isRed && !suite.hasLongTests)
       abortAfter(this.trialsEnd, timeLeft(stageShares.lateTrials));
@@ -181,14 +199,13 @@ class TwoBuilds implements Comparison {
       {
         ...baseline,
         target: opened.baseline.report,
-        recorded: { ...recorded, checks: accept({ ...report, properties: recorded.checks }) },
+        recorded,
         trials: decided,
         onlyOnBaseline: [...undrawnOn(opened), ...unrun],
       },
     );
     this.onProgress('looking for regressions with the same cause');
     const { machine } = this.options.session;
-    const rows = tested.find(({ validated }) => validated)?.validated?.outcomes;
     return withSameCauses(compared, { builds: opened, signal: this.signal, machine, rows });
   }
 
@@ -196,6 +213,26 @@ class TwoBuilds implements Comparison {
     this.stopping.abort();
     await this.trials.settled();
     rmSync(this.scratch, { recursive: true, force: true });
+  }
+
+  /** Only a run that may still pass goes past its deadline, and only if that is not its limit. */
+  private get overtimeSeconds(): number {
+    const { suite, session } = this.options;
+    const isAllowed = this.mayPass && !this.isRed && suite.searchSeconds === undefined;
+    return isAllowed ? OVERTIME_FACTOR * (session.deadlineSeconds ?? 0) : 0;
+  }
+
+  /** Ends all runs at the deadline, or as soon after it as the verdict no longer needs any. */
+  private async endInTime(): Promise<void> {
+    const seconds = this.options.timeLeft(stageShares.trials);
+    if (seconds === undefined) return;
+    await pause(seconds * 1_000, this.signal);
+    const dueMs = performance.now();
+    while (!this.signal.aborted && performance.now() < dueMs + this.overtimeSeconds * 1_000) {
+      if (this.hasTested && !this.trials.isOpen) break;
+      await pause(SAMPLE_MS, this.signal);
+    }
+    this.stopping.abort(new OutOfTime());
   }
 
   private readonly onProgress = (text: string): void => {
@@ -229,8 +266,7 @@ class TwoBuilds implements Comparison {
   }
 
   private beginTrials(side: Side, results: readonly Repeatable[]): Promise<unknown> {
-    const marked = this.options.accept({ properties: results, target: this.opened[side].report });
-    this.trials.begin(side, markedAs(marked, results).filter(needsTrial));
+    this.trials.begin(side, this.options.markAccepted(results).filter(needsTrial));
     return this.trials.settled();
   }
 
@@ -252,7 +288,7 @@ class TwoBuilds implements Comparison {
       suite,
       session: { settings, progress },
       timeLeft,
-      accept,
+      markAccepted,
     } = this.options;
     const secondsLeft = timeLeft(stageShares.baseline);
     const deadlineSeconds = suite.searchSeconds
@@ -282,28 +318,13 @@ class TwoBuilds implements Comparison {
     this.isTesting = false;
     const report = collect(suite, tested, session);
     writeReports({ ...report, command, startedAt, seed: settings.seed }, directory);
-    const marked = accept({ ...report, target: this.opened.baseline.report });
-    return markedAs(
-      marked,
-      tested.flatMap(({ results }) => results),
-    );
+    return markAccepted(tested.flatMap(({ results }) => results));
   }
 }
 
 function abortAfter(controller: AbortController, seconds: number | undefined): void {
   if (seconds !== undefined)
     setTimeout(() => controller.abort(new OutOfTime()), seconds * 1_000).unref();
-}
-
-/** A report renames and merges results, so its marks come back to them by their signatures. */
-function markedAs(
-  marked: readonly PropertyResult[],
-  results: readonly Repeatable[],
-): readonly Repeatable[] {
-  const open = marked.filter(needsTrial).map(({ finding }) => finding!.signature);
-  return results.map((one) =>
-    one.finding && !open.includes(one.finding.signature) ? { ...one, known: 'accepted' } : one,
-  );
 }
 
 /** Describes the features and flags that generated cases can use only on the baseline. */

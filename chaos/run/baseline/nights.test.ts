@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { findingKinds, findingOf, type Finding } from '../../../models';
-import { failed, writeNights } from '../../../reports';
+import { decide, failed, writeNights } from '../../../reports';
 import type { Trial } from '../../../reports/result/changes';
 import { writeJson } from '../../../reports/write/json';
 import { crashFinding } from '../../stage/checks/crash';
@@ -32,11 +32,7 @@ function threeNights(sinceAccepted: string[] | undefined, ...all: [Finding, Tria
     baseline: noRuns,
   }));
   const run = { ...emptyReport({ title: 'chaos', command: '' }, 'etcd', ''), properties };
-  const report = withComparison(run, {
-    ...run,
-    sinceAccepted,
-    trials,
-  });
+  const report = decide(withComparison(run, { ...run, sinceAccepted, trials }), [], '');
   const nights = ['2027-01-01', '2027-01-02', '2027-01-03'].map((startedAt, i) => {
     const own = report.properties.filter(({ verdict }) => i < 2 || verdict === 'ok');
     mkdirSync(join(folder, startedAt));

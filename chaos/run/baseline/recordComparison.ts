@@ -105,8 +105,7 @@ export async function compareRecordsOf(stage: RecordStage): Promise<RecordOutcom
   const listed = changes.filter(({ partOf, trial }) => !partOf && trial?.outcome !== 'untried');
   for (const { title, trial } of listed)
     progress.line(`${trial?.outcome.toUpperCase() ?? 'CHANGED'}: ${title}`);
-  const doubt =
-    (compared.doubt ?? compared.summary.omitted) ? ' The comparison is incomplete.' : '';
+  const doubt = compared.doubt ? ' The comparison is incomplete.' : '';
   progress.line(
     `RECORD: ${counted(listed.length, 'change')}. ${describeRecord(compared.summary)}.${doubt}`,
   );

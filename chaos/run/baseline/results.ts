@@ -1,22 +1,14 @@
-/** Turns a comparison with a baseline into the checks that decide the exit code. */
-import { defineCheck, type Finding } from '../../../models';
-import {
-  inconclusive,
-  needing,
-  passed,
-  type CheckResult,
-  type PropertyResult,
-  type RunReport,
-} from '../../../reports';
+/** Adds a comparison to a report: the trial of each failure, and the changes of the record. */
+import { defineCheck } from '../../../models';
+import { inconclusive, needing, passed, type CheckResult, type RunReport } from '../../../reports';
 import type { Trial } from '../../../reports/result/changes';
-import { describeTrial } from '../../../reports/result/changeText';
 import type { BaselineComparison } from '../../../reports/result/runReport';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
 import type { RecordResults } from '../../suites/record/results';
-import { needsTrial } from './trials';
+import { isOwnFailure } from './trials';
 
-const comparedCheck = defineCheck({
+export const comparedCheck = defineCheck({
   id: 'baseline/compared',
   title: 'Every finding was tried on the baseline, and the records of both builds were compared',
   failureTitle: 'The builds could not be compared',
@@ -52,7 +44,10 @@ export function withComparison(report: RunReport, compared: Compared): RunReport
   const { checks = [], responses = [], record } = recorded ?? {};
   const findings = distinct([...trials, ...(recorded?.findings ?? [])]);
   const properties = [
-    ...withTrials(report.properties, findings, sinceAccepted !== undefined),
+    ...report.properties.map((result) => {
+      const trial = findings.find(({ signature }) => signature === result.finding?.signature);
+      return trial && isOwnFailure(result) ? { ...result, trial } : result;
+    }),
     ...checks,
     comparedResult(findings, recorded),
   ];
@@ -68,32 +63,6 @@ function distinct(trials: readonly Trial[]): readonly Trial[] {
     (a, b) => outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome),
   );
   return [...groupBy(sorted, ({ signature }) => signature).values()].map(([first]) => first!);
-}
-
-/** Gives each failure its trial. That excuses all but a regression, and at night nothing. */
-function withTrials(
-  results: readonly PropertyResult[],
-  trials: readonly Trial[],
-  isNightly: boolean,
-): readonly PropertyResult[] {
-  const causeOf = (
-    result: PropertyResult,
-    path: readonly PropertyResult[],
-  ): Finding | undefined => {
-    if (needsTrial(result)) return result.finding;
-    const cause = results.find(({ id }) => id === result.symptomOf);
-    return cause && !path.includes(cause) ? causeOf(cause, [...path, cause]) : undefined;
-  };
-  return results.map((result) => {
-    const own = trials.find(({ signature }) => signature === result.finding?.signature);
-    // The entry still accepts such a failure, but the report says that the baseline lacks it.
-    if (result.known && own?.outcome === 'regression') return { ...result, trial: own };
-    const cause = causeOf(result, []);
-    const trial = trials.find(({ signature }) => signature === cause?.signature);
-    if (trial === undefined) return result;
-    const fails = trial.outcome === 'regression' || isNightly;
-    return { ...result, trial, ...(!fails && { known: describeTrial(trial) }) };
-  });
 }
 
 /** Says whether the comparison did its work. Without that, "no regression" would prove nothing. */

@@ -41,9 +41,8 @@ function regressionsIn(
   { scope }: OpenedBuild,
   rows: Outcomes,
 ): readonly Regression[] {
-  const all = properties.flatMap(({ finding, trial, known }): Regression | [] => {
-    if (trial?.outcome !== 'regression' || trial.signature !== finding?.signature || known)
-      return [];
+  const all = properties.flatMap(({ finding, trial }): Regression | [] => {
+    if (trial?.outcome !== 'regression' || trial.signature !== finding?.signature) return [];
     if (finding.plan !== undefined) return { finding, trial, ...parsePlan(finding.plan) };
     const [, row] = [...rows].find(([one]) => signatureOfRow(one) === finding.signature) ?? [];
     const cluster = { members: Math.min(...scope.features.keys()) };

@@ -1,6 +1,6 @@
 /** Tests the trials on stubs of two builds, whose runs fail in a given pattern. */
 import { findingKinds, findingOf, type Finding } from '../../../models';
-import { failed, overallVerdict, passed, type PropertyResult } from '../../../reports';
+import { decide, failed, overallVerdict, passed, type PropertyResult } from '../../../reports';
 import { op } from '../../../src/history';
 import { crashFinding } from '../../stage/checks/crash';
 import { planText } from '../../plans/format/planFile';
@@ -60,10 +60,10 @@ async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = f
   }).decide(results);
   const responses = { changes: [], planCount: 1, counts: { plans: 1, responses: 1 } };
   const report = withComparison(
-    { properties: results.target } as never,
+    { properties: results.target, notes: [], target: {} } as never,
     { trials, responses } as never,
   );
-  const verdict = overallVerdict(report.properties);
+  const verdict = overallVerdict(decide(report, [], '').properties);
   return [...trials.map(({ outcome }) => outcome), verdict];
 }
 

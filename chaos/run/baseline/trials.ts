@@ -57,6 +57,7 @@ interface Suspect {
   /** The listed defect that it matches, if the baseline may have that. */
   issue?: string | undefined;
   isReplaced?: boolean;
+  isRunning?: boolean;
 }
 
 /** The most runs on each build. A deadline lifts the limit of a trial that the verdict needs. */
@@ -94,13 +95,20 @@ export class Trials {
       });
   }
 
+  /** Whether a trial on which the verdict depends is still running. */
+  get isOpen(): boolean {
+    return [...this.suspects.values()].some(
+      ({ isRunning, finder, failure }) => isRunning && finder === 'target' && !failure.isAccepted,
+    );
+  }
+
   /** Begins the trials that these results still need, the most severe first. */
   begin(finder: Side, results: readonly Repeatable[]): readonly Suspect[] {
     // A search gives each further plan with one symptom a signature of its own.
     const repeatsSymptom = ({ marks, builds }: Finding): boolean =>
       builds?.outcome !== 'only' &&
       this.results.target.some(({ finding }) => marks && finding?.marks?.[0] === marks[0]);
-    const mayBeFixed = (one: PropertyResult): boolean =>
+    const mayBeFixed = (one: Repeatable): boolean =>
       needsTrial(one) && !has(this.results.target, one.finding!) && !repeatsSymptom(one.finding!);
     const failures = results
       .filter(finder === 'target' ? isOwnFailure : mayBeFixed)
@@ -114,7 +122,7 @@ export class Trials {
         checkIdOf(failure),
         signature,
         builds?.outcome,
-        failure.known,
+        failure.isAccepted,
       ].join();
       if (!this.suspects.has(key)) this.suspects.set(key, this.open(finder, failure));
       return this.suspects.get(key)!;
@@ -133,7 +141,7 @@ export class Trials {
     for (const one of this.suspects.values()) one.isReplaced = !all.includes(one);
     await allSettled(this.work, this.options.signal);
     return all
-      .filter(({ failure, compared }) => !failure.known || compared.outcome === 'only')
+      .filter(({ failure, compared }) => !failure.isAccepted || compared.outcome === 'only')
       .map((suspect) => this.trialOf(suspect));
   }
 
@@ -145,11 +153,12 @@ export class Trials {
     const finding = failure.finding!;
     const { builds, plan, planFile } = finding;
     const compared = builds ?? untried;
-    const suspect = { origin: finder, finder, failure, finding, compared };
+    const suspect: Suspect = { origin: finder, finder, failure, finding, compared };
     // An accepted failure is not worth repeating a whole search, or asking the baseline twice.
     const isSpared = (planFile && !plan) || has(this.results.baseline, finding);
-    if (failure.known && isSpared) return suspect;
-    const comparing = this.compare(suspect);
+    if (failure.isAccepted && isSpared) return suspect;
+    suspect.isRunning = true;
+    const comparing = this.compare(suspect).finally(() => (suspect.isRunning = false));
     this.work.push(comparing);
     // `decide` reports the error.
     comparing.catch(() => undefined);
@@ -166,7 +175,7 @@ export class Trials {
         suspect.compared = await compareBuilds({ ...question, change, precedent });
         if (suspect.compared.outcome || hasRecurred(suspect.compared)) break;
       }
-      if (suspect.compared.outcome === 'only' && finder === 'target' && !failure.known)
+      if (suspect.compared.outcome === 'only' && finder === 'target' && !failure.isAccepted)
         this.options.onRegression(finding.title);
     }
     if (finder === 'baseline' && mayBeWorseOnOther(suspect.compared))
@@ -227,7 +236,8 @@ export class Trials {
     onProgress(`run ${own.runs + 1} on both builds: ${finding.title}`);
     if (signal.aborted || isReplaced || this.hasTwin(suspect, 'only')) return false;
     if (finder === 'baseline' && other.failures > 0) return false;
-    if (finder === 'baseline' || failure.known) return own.runs < runLimits.optional;
+    if (finder === 'baseline' || failure.isAccepted)
+      return own.runs < runLimits.optional && timeLeft?.() !== 0;
     return timeLeft?.() !== undefined || own.runs < runsMax;
   }
 
@@ -277,13 +287,13 @@ export class Trials {
 }
 
 /** A crash is a failure of its own, even if another failure led to it. */
-function isOwnFailure({ verdict, symptomOf, finding }: PropertyResult): boolean {
+export function isOwnFailure({ verdict, symptomOf, finding }: PropertyResult): boolean {
   return verdict === 'fail' && (symptomOf === undefined || finding?.crash !== undefined);
 }
 
 /** Whether only a trial can keep a result from failing the run. */
-export function needsTrial(result: PropertyResult): boolean {
-  return isOwnFailure(result) && !result.known;
+export function needsTrial(result: Repeatable): boolean {
+  return isOwnFailure(result) && !result.isAccepted;
 }
 
 /** The triage has given a failure the names of the defect that it repeats. */

@@ -7,7 +7,6 @@ import { addTo, groupBy } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
 import type { Compared } from '../../plans/triage/compareBuilds';
 import { trialOf } from '../../plans/triage/sides';
-import { readersOf } from './calls/fixture';
 import { callers } from './calls/settings';
 import { fieldsThatDiffer, isOfOutcome, type Difference } from './differences';
 import { keyOf, crashLocationOf, type Seen } from './facts';
@@ -25,9 +24,11 @@ export interface Change {
   readonly lines: readonly string[];
   /** Its confirmed differences, the simplest first. */
   readonly differences: readonly [Decided, ...Decided[]];
+  /** A checksum of each fact that has changed in this direction, with its new value. */
+  readonly facts: readonly string[];
   /** Absent if it is neither a failure nor a fix. */
   readonly trial?: Trial | undefined;
-  /** For a row: the failing change that explains it. */
+  /** For a row: the failing change that probably explains it. */
   readonly partOf?: Change | undefined;
 }
 
@@ -52,7 +53,7 @@ export function changesOf(decided: readonly Decided[]): readonly Change[] {
     if (circumstance !== '' && calls.size >= SWEEPING_CALLS_MIN) return circumstance;
     return sharedLineOf(confirmedIn(group)) ?? group;
   });
-  const changes = [...merged.values()].map((same) => changeOf(same.flat(), decided));
+  const changes = [...merged.values()].map((same) => changeOf(same.flat()));
   return changes.map((change) => ({ ...change, partOf: explanationOf(change, changes) }));
 }
 
@@ -68,7 +69,7 @@ function withLeasesJoined(decided: readonly Decided[]): readonly Decided[] {
   const grant = decided.find((one) => keyOf(one.fact) === 'LeaseGrant|' && one.field === 'outcome');
   return decided.map((one) =>
     grant && one.fact.kind === 'call' && /leases?\b|^after\./.test(one.field)
-      ? { ...one, compared: undefined, cause: grant.cause }
+      ? { ...one, cause: grant.cause }
       : one,
   );
 }
@@ -133,22 +134,22 @@ function confirmedIn(group: readonly Decided[]): Change['differences'] {
   return [first!, ...others.filter(isAlike)];
 }
 
-function changeOf(group: readonly Decided[], all: readonly Decided[]): Change {
+function changeOf(group: readonly Decided[]): Change {
   const differences = confirmedIn(simplestFirst(group));
   const [{ compared, direction, incident, fact }] = differences;
   const named = { signature: signatureOf(differences), title: titleOf(differences) };
-  const facts = [...new Set(group.map(describeDifference))];
+  const texts = [...new Set(group.map(describeDifference))];
   const rest =
-    facts.length > LINES_MAX ? [`and ${counted(facts.length - LINES_MAX, 'more difference')}`] : [];
+    texts.length > LINES_MAX ? [`and ${counted(texts.length - LINES_MAX, 'more difference')}`] : [];
   const change = {
     ...named,
     differences,
+    facts: [...new Set(group.filter((one) => one.direction === direction).map(checksumOfFact))],
     lines:
       (incident && withSteps(incident.lines).lines) ??
-      (fact.kind === 'crash' ? [] : [...facts.slice(0, LINES_MAX), ...rest]),
+      (fact.kind === 'crash' ? [] : [...texts.slice(0, LINES_MAX), ...rest]),
   };
-  if (direction === 'neutral' || differences.every((one) => isExplainedByReads(one, all)))
-    return change;
+  if (direction === 'neutral') return change;
   if (direction !== 'better') return { ...change, trial: trialOf(named, 'target', compared!) };
   const [own, other] = [compared!.other, compared!.own].map(({ runs, failures }) => ({
     runs,
@@ -158,16 +159,6 @@ function changeOf(group: readonly Decided[], all: readonly Decided[]): Change {
     ...change,
     trial: trialOf(named, 'baseline', { outcome: 'only', own: own!, other: other! }),
   };
-}
-
-/** Data that looks different after an upgrade is not lost, if the same data always does. */
-function isExplainedByReads({ fact, field }: Decided, all: readonly Decided[]): boolean {
-  const isOfReader = (one: Decided): boolean =>
-    readersOf(field).includes(one.fact.subject) &&
-    one.fact.conditions?.length === 0 &&
-    !one.fact.form &&
-    !one.field.includes('header.');
-  return fact.kind === 'upgrade' && all.some(isOfReader);
 }
 
 function explanationOf(
@@ -191,7 +182,7 @@ function explanationOf(
   );
 }
 
-/** A change of several things gets their checksum, so that its entry accepts no further one. */
+/** A change of several things gets their checksum, since older entries list no facts. */
 function signatureOf(differences: Change['differences']): string {
   const [first] = differences;
   const { kind } = first.fact;
@@ -200,8 +191,17 @@ function signatureOf(differences: Change['differences']): string {
     ...new Set(differences.map(({ fact, field }) => (isList ? field : fact.subject))),
   ].sort();
   const isCounted =
-    things.length > 1 && kind !== 'crash' && (kind !== 'call' || first.direction === 'worse');
+    things.length > 1 &&
+    kind !== 'crash' &&
+    (kind !== 'call' || (first.direction === 'worse' && isOfOutcome(first)));
   return nameOf(first) + (isCounted ? `+${checksumOf(things.join())}` : '');
+}
+
+/** An entry may list hundreds of these, so they are short. */
+function checksumOfFact({ fact, field }: Difference): string {
+  return crc32([keyOf(fact), field, fact.seen[field]].join())
+    .toString(36)
+    .slice(-5);
 }
 
 export function checksumOf(text: string): string {

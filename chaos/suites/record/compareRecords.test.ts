@@ -1,109 +1,24 @@
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { withKnown } from '../../../reports';
-import { changeSections } from '../../../reports/result/changeText';
-import { crashFinding } from '../../stage/checks/crash';
-import type { Build } from '../../run/build';
+import { decide } from '../../../reports';
 import { Undecided, Unsupported } from '../../stage';
 import { Random } from '../../time/random';
 import { MachineBusy } from '../../time/clock';
 import { callers, ways } from './calls/settings';
-import { compareRecords } from './compareRecords';
-import type { Fact, Part, Recording, Seen } from './facts';
-import { Recorder } from './recorder';
-import { mergedRuns, parseRecord, recordText } from './recordFile';
-import { resultsOfRecords } from './results';
-
-/** Returns the facts of the run with this number. */
-type Behaviour = (run: number, recording: Recording, part: string) => readonly Fact[];
-
-const machine = {
-  cores: 8,
-  cpuTimes: () => ({ idleMs: 0, totalMs: 0, ownMs: 0 }),
-  freeBytes: () => Infinity,
-};
-const place = {
-  profile: 'etcd',
-  directory: join(tmpdir(), 'crucible-no-record'),
-  signal: new AbortController().signal,
-} as const;
-const store = { name: 'etcd', how: '', memberCount: 1 };
-const served = { outcome: 'served' };
-const denied = { outcome: 'denied', code: 'permissionDenied', error: 'permission denied' };
-const rejected = { outcome: 'rejected', code: 'internal', error: 'out of sync' };
-
-const call = (subject: string, seen: Seen, more: Partial<Fact> = {}): Fact => ({
-  kind: 'call',
-  subject,
-  seen,
-  ...more,
-});
-const row = (seen: Seen, errors: string[] = []): Fact =>
-  call('put and get', seen, {
-    kind: 'row',
-    row: { title: 'put and get', basis: undefined, errors },
-  });
-const always =
-  (...facts: Fact[]): Behaviour =>
-  () =>
-    facts;
-
-function recorderOf(behaviour: Behaviour): Recorder {
-  let run = 0;
-  const record: Build['record'] = ({ name }, recording) => {
-    for (const fact of behaviour(run++, recording, name)) recording.add(fact);
-    return Promise.resolve();
-  };
-  return new Recorder({ record } as Build, place);
-}
-
-async function storedText(behaviour: Behaviour): Promise<string> {
-  const [recorder, part] = [recorderOf(behaviour), { name: 'a' } as Part];
-  return recordText(
-    new Map([['a', mergedRuns([await recorder.record(part), await recorder.record(part)])]]),
-  );
-}
-
-async function compare(
-  old: Behaviour | string,
-  now: Behaviour,
-  { names = ['a'], failsOnChange = false } = {},
-) {
-  const compared = await compareRecords({
-    parts: names.map((name) => ({ name }) as Part),
-    baseline: typeof old === 'string' ? parseRecord(old) : recorderOf(old),
-    target: recorderOf(now),
-    machine,
-    onProgress: () => undefined,
-  });
-  const results = resultsOfRecords(compared, { profile: 'etcd', failsOnChange });
-  const lines = changeSections({ baseline: { ...results, target: store } })
-    .filter(({ kind }) => kind !== 'skipped')
-    .flatMap(({ title, items }) =>
-      items.map(({ text }) => `${title}: ${text.replace(/ \((failed|seen) .*/, '')}`),
-    );
-  return { ...results, lines };
-}
-
-const crashing =
-  (caller = 'main.serve'): Behaviour =>
-  (_, recording) => {
-    const crash = {
-      process: 'm1',
-      exit: 'exit code 2',
-      isPanic: true,
-      reason: 'nil',
-      function: 'kv.sort',
-      caller,
-    };
-    recording.incidents.push({
-      finding: crashFinding(crash, ''),
-      lines: ['sort_order=99'],
-      subject: 'Range',
-    });
-    return [call('Put', served), call('Range', { outcome: 'crash' }, { form: 'sort_order=99' })];
-  };
-const surviving = always(call('Put', served), call('Range', rejected, { form: 'sort_order=99' }));
+import type { Fact, Seen } from './facts';
+import { parseRecord, recordText } from './recordFile';
+import {
+  always,
+  call,
+  compare,
+  crashing,
+  denied,
+  rejected,
+  row,
+  served,
+  store,
+  storedText,
+  surviving,
+  type Behaviour,
+} from './testing/fakeRecords';
 
 describe('one change is one line', () => {
   const byCaller = (subject: string, allowed: string[]) =>
@@ -160,9 +75,9 @@ describe('one change is one line', () => {
     [
       'files',
       'defragmentation',
-      { 'sync member/snap': 'x' },
       {},
-      'During defragmentation, a member no longer syncs member/snap',
+      { 'sync member/snap': 'x' },
+      'During defragmentation, a member now syncs member/snap',
     ],
     ['metric', '/metrics', { a: 'gauge{}', b: 'gauge{}' }, {}, 'The metrics a and b are gone'],
     [
@@ -174,10 +89,10 @@ describe('one change is one line', () => {
     ],
     [
       'call',
-      'Range',
-      { count: '2', more: 'true' },
-      { count: '1' },
-      'Range now returns count "1" instead of "2"',
+      'Status',
+      { version: '2' },
+      { version: '1' },
+      'Status now returns version "1" instead of "2"',
     ],
     [
       'call',
@@ -198,7 +113,7 @@ describe('one change is one line', () => {
     });
     const { checks } = await compare(...builds, { failsOnChange: true });
     const entry = { finding: checks[0]!.finding!.signature, reason: 'wanted' };
-    expect(withKnown({ properties: checks, notes: [], target: store }, [entry], '')).toMatchObject({
+    expect(decide({ properties: checks, notes: [], target: store }, [entry], '')).toMatchObject({
       properties: [{ known: 'wanted' }],
       notes: [],
     });
@@ -315,6 +230,8 @@ it.each([
   ['both builds lack it', new Unsupported('no'), new Unsupported('no'), false],
   ['both builds fail in it', new Undecided('no'), new Undecided('no'), false],
   ['only the target fails in it', undefined, new Undecided('no'), true],
+  ['both builds meet an error in it', new Error('no port'), new Error('no port'), true],
+  ['only the baseline meets an error in it', new Error('no port'), undefined, true],
   ['the machine is busy', new MachineBusy(), new MachineBusy(), true],
 ])('a part is counted or doubted if %s', async (_, ofOld, ofNow, isDoubted) => {
   const failing =
@@ -327,7 +244,22 @@ it.each([
   expect([doubt !== undefined, record.skipped.length]).toEqual([isDoubted, isDoubted ? 0 : 1]);
 });
 
+it('a part for which there is no time leaves the comparison inconclusive', async () => {
+  let count = 0;
+  const options = { names: ['a', 'b'], hasTime: () => count++ === 0 };
+  expect((await compare(surviving, surviving, options)).doubt).toContain('1 part of the record');
+});
+
 describe('a stored record', () => {
+  it.each([
+    ['a denied request that is served', denied, served],
+    ['another value', { 'kvs.value': '1' }, { 'kvs.value': '2' }],
+  ])('shows %s in two starts of three', async (_, was, is) => {
+    const text = await storedText(always(call('Range', was)));
+    const { checks } = await compare(text, (run) => [call('Range', run % 3 === 1 ? was : is)]);
+    expect(checks).toHaveLength(1);
+  });
+
   it('marks what varies, and still shows a change beside it', async () => {
     const build =
       (count: string): Behaviour =>
@@ -340,7 +272,9 @@ describe('a stored record', () => {
   });
 
   it('says which parts it lacks', async () => {
-    const { lines } = await compare(await storedText(surviving), surviving, { names: ['a', 'b'] });
+    const text = await storedText(surviving);
+    const { lines, doubt } = await compare(text, surviving, { names: ['a', 'b'] });
+    expect(doubt).toBeUndefined();
     expect(lines).toEqual(["Not compared: 1 of the record's 2 parts; use --update-known"]);
   });
 

@@ -6,6 +6,7 @@
 import { isFailedRow } from '../../../reports/result/apiRows';
 import type { RecordSummary } from '../../../reports/result/changes';
 import { groupBy } from '../../../src/base/helpers/lists';
+import { counted } from '../../../src/base/helpers/words';
 import {
   compareBuilds,
   hasRecurred,
@@ -17,7 +18,7 @@ import { ConcurrencyLimiter } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
 import { settleAll } from '../../time/wait';
 import { changesOf, type Change, type Decided } from './changes';
-import { differencesOf, untilDivergence, type Difference } from './differences';
+import { differencesOf, isOfData, untilDivergence, type Difference } from './differences';
 import { keyOf, Recording, VARIES, type Part, type StoredPart, type StoredRecord } from './facts';
 import { forEachPart, Recorder } from './recorder';
 import { noRuns } from '../../plans/triage/rates';
@@ -56,9 +57,10 @@ export function compareRecords(options: RecordOptions): Promise<ComparedRecords>
   return new RecordComparison(options).run();
 }
 
-/** One sight of a crash or a wrong row proves a defect, while a timeout may be the machine's. */
-function provesItself({ fact, field }: Difference): boolean {
-  return fact.kind === 'crash' || (field === 'result' && fact.seen['result'] === 'wrong');
+/** One sight proves a crash, a wrong row or a missing denial. A timeout may be the machine's. */
+function provesItself({ fact: { kind, seen }, before, field }: Difference): boolean {
+  const isLetIn = before['outcome'] === 'denied' && seen['outcome'] === 'served';
+  return kind === 'crash' || isLetIn || (field === 'result' && seen['result'] === 'wrong');
 }
 
 function topicOf({ fact, cause, direction, field }: Difference): string {
@@ -100,6 +102,8 @@ class RecordComparison {
     const { factCount: facts, varying } = this;
     const omitted = parts.filter((part) => !recorded.get(part)).map(({ name }) => name);
     const advice = baseline instanceof Recorder ? 'use more --minutes' : 'use --update-known';
+    if (omitted.length > 0 && baseline instanceof Recorder)
+      this.doubt ??= `${counted(omitted.length, 'part')} of the record had no time; ${advice}`;
     if (facts === 0 && parts.length > 0 && decided.length === 0)
       this.doubt ??= 'no fact was recorded on both builds';
     return {
@@ -169,16 +173,11 @@ class RecordComparison {
       old,
       found.filter((one) => !isListed(one)),
     );
-    const real = [...untilDivergence(tried, () => true), ...found.filter(isListed)];
-    this.count(
-      part,
-      [old, now],
-      real.some(({ direction }) => direction === 'worse'),
-    );
-    return real;
+    this.count(part, [old, now]);
+    return [...untilDivergence(tried, () => true), ...found.filter(isListed)];
   }
 
-  private count(part: Part, [old, now]: Recorded, isWorse: boolean): void {
+  private count(part: Part, [old, now]: Recorded): void {
     const shared = [...old.facts].filter(([key]) => now.facts.has(key));
     for (const [key, { seen }] of shared)
       if (Object.values(seen).includes(VARIES)) this.varying.add(key);
@@ -186,9 +185,12 @@ class RecordComparison {
     this.skipped.push(...now.skipped);
     const failure = now.failure ?? old.failure;
     if (failure === undefined) return;
-    // A part that the baseline cannot finish either shows a limit of the store.
-    const isExplained = old.failure !== undefined || isWorse;
-    const isInconclusive = now.isInconclusive || (old instanceof Recording && old.isInconclusive);
+    // A crash is compared by itself, and a part that the baseline cannot finish is a store's limit.
+    const isExplained = old.failure !== undefined || now.incidents.length > 0;
+    const isInconclusive =
+      old instanceof Recording
+        ? old.isInconclusive || now.isInconclusive
+        : now.isInconclusive && now.failure !== old.failure;
     if (isExplained && !isInconclusive) this.skipped.push(`${part.name}: ${failure}`);
     else this.doubt ??= `"${part.name}" was not recorded: ${failure}`;
   }
@@ -244,8 +246,10 @@ class RecordComparison {
     if (one.direction !== 'worse' && one.direction !== 'old') return false;
     if (provesItself(one))
       return own.runs < runLimits[hasRecurred(tallies) ? 'recurring' : 'proven'];
-    // A stored record cannot show how often its build would have failed too.
-    if (other.failures > 0 || !(this.options.baseline instanceof Recorder)) return false;
+    // A stored record cannot show how often a response or an event of its build would be late too.
+    const isSteady = isOfData(one) && !one.field.startsWith('events');
+    if (other.failures > 0 || !(isSteady || this.options.baseline instanceof Recorder))
+      return false;
     return own.runs < runLimits.unproven * (1 + own.failures);
   }
 }

@@ -10,6 +10,7 @@ import {
   type Seen,
   type StoredPart,
 } from './facts';
+import { lacksPlace } from './parts/fileCalls';
 import { OWN_DATA, rankOf, ranks } from './parts/rows';
 import { UPGRADE } from './parts/upgrade';
 
@@ -33,6 +34,11 @@ type Found = Pick<Difference, 'field' | 'cause' | 'direction'> & {
 };
 
 const outcomeFields = ['outcome', 'code', 'error'];
+/** The fields that hold the store's data, say how much of it a call met, or give its effect. */
+const dataFields = [
+  /\b(?:kvs?|prevKvs?|events|keys|leases|users|roles|perm|after)\b/,
+  /\b(?:count|more|deleted|succeeded|responses|members|alarms)$/,
+];
 
 export function fieldsThatDiffer(before: Seen, now: Seen): readonly string[] {
   if (before['outcome'] === VARIES || before['result'] === VARIES) return [];
@@ -82,7 +88,9 @@ function inIncidents(
       const incident = incidents.get(signature)?.[0];
       const fact = { kind: 'crash', subject: incident?.subject ?? '', seen: {} } as const;
       const direction = !has(now) ? 'better' : has(old) ? 'old' : 'worse';
-      return isShownIn(now)
+      // Older records have a member that does not serve only as the failure of their part.
+      const isUnnamed = !has(old) && now.failure !== undefined && now.failure === old.failure;
+      return isShownIn(now) && (!isUnnamed || incident?.finding.crash)
         ? [{ fact, before: {}, field: '', cause: signature, direction, incident, isShownIn }]
         : [];
     },
@@ -133,7 +141,20 @@ function inFact(before: Seen, fact: Fact): readonly Found[] {
     const isNamed = kind === 'files' || verbOf(field) === 'changed';
     return `${kind} ${verbOf(field)} ${isNamed ? field : ''}`;
   };
-  return fields.map((field) => ({ field, cause: causeOf(field), direction: 'neutral' }));
+  const isWorse = (field: string): boolean => {
+    if (kind === 'files') return field.startsWith('sync ') && lacksPlace(before[field], now[field]);
+    return kind === 'flag' ? !(field in now) : isOfData({ fact, field });
+  };
+  // A key and a member both have a `version`, and a neutral change must not hide under another.
+  return fields.map((field) =>
+    isWorse(field)
+      ? { field, cause: `${causeOf(field)}, harmful`, direction: 'worse' }
+      : { field, cause: causeOf(field), direction: 'neutral' },
+  );
+}
+
+export function isOfData({ fact, field }: Pick<Difference, 'fact' | 'field'>): boolean {
+  return fact.kind === 'call' && dataFields.some((pattern) => pattern.test(field));
 }
 
 function inOutcome(before: Seen, { kind, subject, seen: now, form }: Fact, field: string): Found {

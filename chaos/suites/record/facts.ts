@@ -4,6 +4,7 @@
  * Invariant: the name of a part, and the subject, form and conditions of a fact, identify it in
  * stored records. Whoever changes what a part does or observes must rename what that affects.
  */
+import { findingKinds, findingOf } from '../../../models';
 import type { OpenedBuild } from '../../plans/search/openBuild';
 import { crashesIn, crashFinding, crashOf, crashSignature } from '../../stage/checks/crash';
 import type { Plan } from '../../plans/format/plan';
@@ -95,6 +96,13 @@ export class Recording implements StoredPart {
 
   add(fact: Fact): void {
     this.facts.set(keyOf(fact), fact);
+  }
+
+  /** Adds that a member did not serve after its restart, although it has not crashed. */
+  addNoService(lines: Incident['lines']): void {
+    const title = 'A member did not serve after its restart';
+    const names = { signature: 'no-service-after-restart', title, observed: title };
+    this.incidents.push({ finding: findingOf(findingKinds.hang, names), lines });
   }
 
   /** Adds the first crash of a cluster, and returns whether it has had one. */

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { getOrInsert } from '../../../models/lookups';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import type { OpenedBuild, BuildOptions } from '../../plans/search/openBuild';
-import { stopReasonOf, Unsupported, type MakeCluster } from '../../stage';
+import { stopReasonOf, Undecided, Unsupported, type MakeCluster } from '../../stage';
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
-import { isNotCapable, TargetError } from '../../cluster/targets/target';
+import { isNotCapable } from '../../cluster/targets/target';
 import type { Validated, ValidateOptions } from '../table/validate';
 import { MachineBusy } from '../../time/clock';
 import { settleAll } from '../../time/wait';
@@ -52,7 +52,8 @@ export class Recorder {
   /** A part that ends early gets a second try, unless that would lose a crash. */
   async recordWhole(part: Part): Promise<Recording> {
     const recording = await this.record(part);
-    const isFinal = recording.failure === undefined || recording.incidents.length > 0;
+    const isFinal =
+      recording.failure === undefined || recording.incidents.some(({ finding }) => finding.crash);
     return isFinal || this.place.signal.aborted ? recording : this.record(part);
   }
 
@@ -87,8 +88,10 @@ export class Recorder {
       if (error instanceof Unsupported || isNotCapable(error)) recording.skipped.push(reason);
       else recording.failure = withoutNumbers(reason);
       recording.error = error as Error;
+      // Only what the store has responded, or a crash, shows why it cannot finish a part.
+      const isOfStore = error instanceof Undecided || recording.incidents.length > 0;
       recording.isInconclusive =
-        error instanceof MachineBusy || (error instanceof TargetError && part.isEssential === true);
+        error instanceof MachineBusy || (recording.failure !== undefined && !isOfStore);
     } finally {
       rmSync(directory, { recursive: true, force: true });
     }

@@ -75,6 +75,8 @@ function findingOfChange(change: Change, profile: ProfileName): Finding {
   const {
     title,
     lines,
+    facts,
+    partOf,
     differences: [{ fact, incident }],
   } = change;
   if (fact.kind === 'crash') return incident!.finding;
@@ -82,6 +84,8 @@ function findingOfChange(change: Change, profile: ProfileName): Finding {
     signature: knownNameOf(change, profile),
     title,
     observed: fact.seen['how'] ?? lines[0]!,
+    ...(!isFailureOrFix(change) && { facts }),
+    ...(partOf && { explainedBy: findingOfChange(partOf, profile).signature }),
   });
 }
 
@@ -105,22 +109,20 @@ export function resultsOfRecords(
     trial ? trial.outcome === 'regression' : failsOnChange,
   );
   const isCrash = ({ differences }: Change): boolean => differences[0].fact.kind === 'crash';
-  const checkOf = (change: Change) => {
-    const index = failing
-      .filter((one) => isCrash(one) === isCrash(change))
-      .findIndex((one) => one.differences === change.differences);
-    return numbered(isCrash(change) ? aliveCheck : responsesCheck, index + 1);
-  };
   const checks = failing.map((change): PropertyResult => {
-    const { title, lines, partOf } = change;
+    const { title, lines } = change;
     const trial = trialOf(change);
+    const alike = failing.filter((one) => isCrash(one) === isCrash(change));
+    const check = numbered(
+      isCrash(change) ? aliveCheck : responsesCheck,
+      alike.indexOf(change) + 1,
+    );
     return {
-      ...failed(checkOf(change), {}, findingOfChange(change, profile), {
+      ...failed(check, {}, findingOfChange(change, profile), {
         title,
         ...withSteps(lines),
       }),
       ...(trial && { trial }),
-      ...(partOf && { symptomOf: checkOf(partOf).id }),
     };
   });
   const responses = changes

@@ -79,3 +79,25 @@ it.each<[string, string, (ctx: RowContext) => Promise<void>]>([
   await machine.run(validation.run([{ run } as never]));
   expect([...validation.outcomes.values()]).toMatchObject([{ result }]);
 });
+
+it.each([
+  ['x...', false, 0],
+  ['xy..', false, 0],
+  ['xx', false, 1],
+  ['x..x', false, 1],
+  ['x', true, 1],
+])('a row with the mismatches %s, concurrent: %s, keeps %i', async (runs, isConcurrent, count) => {
+  using machine = new VirtualMachine();
+  await using stage = await machine.run(stageAt(1, 'test'));
+  jest.spyOn(stage, 'running', 'get').mockReturnValue([]);
+  const marks = Array.from(runs);
+  const run = () => {
+    const how = marks.shift()!;
+    const mismatches = how === '.' ? [] : [{ topic: [how], traits: [], how }];
+    return Promise.resolve({ result: 'works', mismatches });
+  };
+  const validation = new Validation(stage, { run } as never);
+  await machine.run(validation.run([{ isConcurrent } as never]));
+  expect([...validation.outcomes.values()][0]!.mismatches).toHaveLength(count);
+  expect(marks).toEqual([]);
+});

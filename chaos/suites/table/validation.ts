@@ -36,6 +36,8 @@ const OVERLAPPING_MAX = 32;
 const UNANSWERED_MAX = 4;
 /** A panic may be noticed this long after the request that caused it. */
 const PANIC_DELAY_MS = 500;
+/** A mismatch is forgotten if this many further runs of its row lack it. */
+const MISMATCH_TRIES = 3;
 const supervision = { silenceMs: 10_000, restartsMax: 30 };
 
 /** Whether a request got no response, so that the member may hang. */
@@ -51,6 +53,8 @@ export class Validation {
   private readonly incidents = new Map<string, Incident>();
   /** For each row that has got no response, whether that recurred in each of its runs alone. */
   private readonly timeouts = new Map<Row, Recurrence[]>();
+  /** The topics of the mismatches that some row has shown twice. */
+  private readonly recurring = new Set<string>();
   private readonly supervisor: Supervisor;
   /** Whether the store has had no row since its last restart. */
   private isFresh = false;
@@ -97,7 +101,27 @@ export class Validation {
     );
     const mayPass =
       (first.isLate ? !hasLateBasis : first.isOfSetUp) && this.stopReason === undefined;
-    return mayPass ? this.attempts.run(row, true) : first;
+    return this.confirmed(row, mayPass ? await this.attempts.run(row, true) : first);
+  }
+
+  /** A rare race of the store can show in any row, so only a mismatch that recurs is the row's. */
+  private async confirmed(row: Row, first: Attempt): Promise<Attempt> {
+    const topicsOf = ({ mismatches = [] }: Attempt) => mismatches.map(({ topic }) => topic.join());
+    const seen = topicsOf(first);
+    const isOpen = (topic: string): boolean => !this.recurring.has(topic);
+    // A concurrent row is about a race, so one mismatch proves its defect.
+    if (row.isConcurrent || !seen.some(isOpen)) return first;
+    let last = first;
+    for (let tries = 0; tries < MISMATCH_TRIES && seen.some(isOpen); tries++) {
+      last = await this.attempts.run(row);
+      if (this.stopReason !== undefined) return first;
+      for (const topic of topicsOf(last)) if (seen.includes(topic)) this.recurring.add(topic);
+      seen.push(...topicsOf(last));
+    }
+    const once = first.mismatches!.find(({ topic }) => isOpen(topic.join()));
+    if (once === undefined) return first;
+    const mismatches = last.mismatches?.filter(({ topic }) => !isOpen(topic.join())) ?? [];
+    return { how: `only once, ${once.how}`, ...last, mismatches };
   }
 
   /** Runs queued rows until a member fails, and returns the rows that this leaves in doubt. */

@@ -3,12 +3,12 @@ import type { PropertyResult } from '../../../reports';
 
 type Announce = (test: string, results: readonly PropertyResult[]) => void;
 
-/** Returns a function that prints the new findings among a test's results, each title once. */
+/** Returns a function that prints the findings among a test's results, each title once. */
 export function announcer(print: (line: string) => void): Announce {
   const titles = new Set<string>();
   return (test, results) => {
     for (const result of results) {
-      if (result.verdict !== 'fail' || result.symptomOf !== undefined || result.known) continue;
+      if (result.verdict !== 'fail' || result.symptomOf !== undefined) continue;
       const { title } = result.finding!;
       if (!titles.has(title)) print(`${test}: FOUND: ${title}`);
       titles.add(title);

@@ -27,6 +27,8 @@ export interface SchedulerOptions {
   readonly deadlineSeconds?: number | undefined;
   /** How much of that time later work has claimed so far. Default: none. */
   readonly claimedSeconds?: (() => number) | undefined;
+  /** How much longer the jobs that are not optional may go on. Default: no longer. */
+  readonly overtimeSeconds?: (() => number) | undefined;
   /** Makes the run breadth first, with the first slices of these parts in this order. */
   readonly parts?: readonly string[] | undefined;
   /** Whether jobs run one at a time, as they must on a cluster that they share. Default false. */
@@ -55,7 +57,7 @@ export class Scheduler {
   private readonly machine: Machine;
   private readonly startMs = performance.now();
   private readonly pace = new Pace(this.running);
-  /** Ends a job that keeps other parts from their first slices. */
+  /** Ends a job that keeps other parts from their first slices, or is optional and late. */
   private readonly yielding = new Map<Job, AbortController>();
   private shrinkEndMs: number | undefined;
   private readonly status = new Status(this.running);
@@ -115,7 +117,7 @@ export class Scheduler {
   async run(): Promise<void> {
     const admission = new Admission(this.machine);
     for (;;) {
-      if (this.secondsLeft <= 0) this.stopping.abort(new OutOfTime());
+      if (this.secondsLeft <= 0) this.stopLateJobs();
       this.drop((job) => this.signal.aborted || (job.isOptional === true && !this.fits(job)));
       this.makeRoomForSlices();
       const first = this.next(this.queue);
@@ -125,6 +127,13 @@ export class Scheduler {
       else this.start(job);
     }
     if (this.error !== undefined) throw this.error;
+  }
+
+  private stopLateJobs(): void {
+    if (-this.secondsLeft >= (this.options.overtimeSeconds?.() ?? 0))
+      this.stopping.abort(new OutOfTime());
+    for (const [job, yielding] of this.yielding)
+      if (job.isOptional) yielding.abort(new OutOfTime());
   }
 
   /** Returns the first job if it may start, or else a fixed test that can fill the wait. */

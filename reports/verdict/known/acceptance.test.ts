@@ -7,7 +7,8 @@ import { findingKinds, findingOf, type FindingKind } from '../../../models';
 import type { Trial } from '../../result/changes';
 import { describeTrial } from '../../result/changeText';
 import { legacyFailure, reportWith } from '../testing';
-import { parseKnownFailures, withKnown } from './knownFailures';
+import { decide } from '../decide';
+import { parseKnownFailures } from './knownFile';
 import { updateKnown } from './knownUpdate';
 import { mergeRuns } from '../../write/mergeRuns';
 import { writeNights } from '../../nights/writeNights';
@@ -29,7 +30,7 @@ const lost = failure('kv/durable', findingKinds.lost);
 const stale = failure('kv/linearizable', findingKinds.stale);
 const open: PropertyResult = { id: lost.id, title: '', verdict: 'unknown', evidence: {} };
 const entry = { finding: 'lost', reason: 'ours', until: TODAY };
-const accepted = withKnown(reportWith(lost), [entry], TODAY);
+const accepted = decide(reportWith(lost), [entry], TODAY);
 
 function stored(name: string, run: RunReport): string {
   const directory = join(ROOT, name);
@@ -45,10 +46,10 @@ describe('an accepted failure of a stored run', () => {
     ['is deleted', 'fail', [{ ...entry, finding: 'stale' }]],
     ['has expired', 'fail', [{ ...entry, until: '2026-12-30' }]],
   ])('whose entry %s has the verdict %s', (_, verdict, known) => {
-    expect(overallVerdict(withKnown(accepted, known, TODAY).properties)).toBe(verdict);
+    expect(overallVerdict(decide(accepted, known, TODAY).properties)).toBe(verdict);
     stored('nights/1', accepted);
     const nights = writeNights(join(ROOT, 'nights'), {
-      mark: (run) => withKnown(run, known, TODAY),
+      mark: (run) => decide(run, known, TODAY),
     });
     expect(nights?.verdict).toBe(verdict);
   });
@@ -57,7 +58,7 @@ describe('an accepted failure of a stored run', () => {
     const runs = [stored('a', accepted), stored('b', reportWith(open))];
     const merged = await mergeRuns(runs, join(ROOT, 'merged'));
     expect(overallVerdict(merged.properties)).toBe('unknown');
-    expect(overallVerdict(withKnown(merged, [], TODAY).properties)).toBe('fail');
+    expect(overallVerdict(decide(merged, [], TODAY).properties)).toBe('fail');
   });
 
   it.each([
@@ -72,7 +73,7 @@ describe('an accepted failure of a stored run', () => {
     const sinceAccepted = job === 'a night' ? [] : undefined;
     const baseline = { target: accepted.target, sinceAccepted, findings: [trial], responses: [] };
     const run = { ...reportWith({ ...result, trial, known: 'ours' }), baseline };
-    const [marked] = withKnown(run, [], TODAY).properties;
+    const [marked] = decide(run, [], TODAY).properties;
     expect(marked!.known).toBe(isExcused ? describeTrial(trial) : undefined);
   });
 });
@@ -98,43 +99,57 @@ it('a moved run names its own copy of a plan, if it has one', async () => {
   expect(properties.map(({ finding }) => finding!.planFile)).toEqual(expected);
 });
 
-describe('the defects that a run has not seen', () => {
-  const groupsIn = (text: string) =>
-    text
-      .split(/^ *# Expected.*/m)
-      .map((part) => parseKnownFailures(part).map(({ finding }) => finding));
+describe('an update', () => {
+  const namesIn = (text: string) =>
+    parseKnownFailures(text).map(({ finding, release }) => finding ?? release);
   const onNewest = (...results: PropertyResult[]): RunReport => ({
     ...reportWith(...results),
     target: { ...accepted.target, version: '3.7.5' },
   });
+  const verdictWith = (text: string, run: RunReport) =>
+    overallVerdict(decide(run, parseKnownFailures(text), TODAY).properties);
+  const signature = 'watch-ids-used-again';
+  const listed = failure(`situations/${signature}`, findingKinds.missed, { signature });
 
   it.each(['', '[]', '[own]', '  - own\r\n', '- own\n...\n'])(
-    'stay under one heading in %j',
+    'adds one entry for each finding, and one for the release, to %j',
     (text) => {
-      const first = updateKnown(text, reportWith(lost), TODAY).text;
-      const second = updateKnown(first, onNewest(stale), TODAY).text;
-      expect(groupsIn(second)).toEqual([
-        [...groupsIn(text)[0]!, 'lost', 'stale'],
-        expect.arrayContaining(['etcd-io/etcd#17780', 'etcd:loss-after-snapshot']),
-      ]);
-      expect(updateKnown(second, onNewest(stale), TODAY)).toEqual({ text: second, messages: [] });
+      const run = onNewest(stale, listed);
+      const update = updateKnown(text, run, TODAY);
+      expect(namesIn(update.text)).toEqual([...namesIn(text), 'stale', signature, 'etcd 3.7.5']);
+      expect(updateKnown(update.text, run, TODAY)).toEqual({ text: update.text, messages: [] });
     },
   );
 
-  it('exclude those that any run of a folder has seen, under any name', () => {
-    const signature = 'watch-ids-used-again';
-    const earlier = onNewest(
-      failure('situations/permissions-locks', findingKinds.stale),
-      failure(`situations/${signature}`, findingKinds.missed, { signature }),
-    );
-    const [seen] = groupsIn(updateKnown('', [onNewest(), earlier], TODAY).text);
-    expect(seen).toEqual(['etcd-io/etcd#14850', signature, 'etcd:reused-watch-id']);
+  it('says that the release includes losses of data, and names only those', () => {
+    const messages = updateKnown('', onNewest(), TODAY).messages.join();
+    expect(messages).toMatch(/including losses of data.*#22376.*etcd:loss-after-snapshot/);
+    expect(messages).not.toContain('etcd:lock-status-codes');
   });
 
-  it('are counted, and only those that lose data are named', () => {
-    const { text, messages } = updateKnown('', onNewest(), TODAY);
-    expect(messages[0]).toContain(`added ${parseKnownFailures(text).length} defects`);
-    expect(messages.join()).toMatch(/#22376.*etcd:loss-after-snapshot/);
-    expect(messages.join()).not.toContain('etcd:lock-status-codes');
+  it('can leave out the release, and the entry of a listed finding is then enough', () => {
+    const { text } = updateKnown('', onNewest(listed), TODAY, false);
+    expect([namesIn(text), verdictWith(text, onNewest(listed))]).toEqual([[signature], 'ok']);
+  });
+
+  it('accepts by the release only its own defects, and only in etcd', () => {
+    const { text } = updateKnown('', onNewest(), TODAY);
+    const onKine = { ...onNewest(listed), target: { ...accepted.target, name: 'kine' } };
+    const runs = [onNewest(listed), onNewest(stale), onKine];
+    expect(runs.map((run) => verdictWith(text, run))).toEqual(['ok', 'fail', 'fail']);
+  });
+
+  it('keeps new entries out of the group that earlier versions wrote', () => {
+    const old = '# Expected in this release, but not seen when they were added\n- old\n';
+    expect(namesIn(updateKnown(old, reportWith(lost), TODAY, false).text)).toEqual(['lost', 'old']);
+  });
+
+  it('writes one entry for joined failures, which accepts those and no further one', () => {
+    const effectOf = (kind: FindingKind) => failure(kind.kind, kind, { explainedBy: 'lost' });
+    const run = reportWith(lost, effectOf(findingKinds.stale));
+    const { text } = updateKnown('', run, TODAY, false);
+    expect(parseKnownFailures(text)).toMatchObject([{ finding: 'lost', also: ['stale'] }]);
+    expect(verdictWith(text, run)).toBe('ok');
+    expect(verdictWith(text, reportWith(lost, effectOf(findingKinds.missed)))).toBe('fail');
   });
 });

@@ -1,7 +1,9 @@
 import { crashFinding } from '../../../chaos/stage/checks/crash';
 import { findingKinds, findingOf, type Finding } from '../../../models';
 import { diagnose } from '../diagnose';
-import { parseKnownFailures, withKnown } from './knownFailures';
+import { decide } from '../decide';
+import { parseKnownFailures } from './knownFile';
+import { namesOfEntry } from './knownNames';
 import { updateKnown } from './knownUpdate';
 import {
   headline,
@@ -39,7 +41,7 @@ const entry = { promise: 'watch-prev-kv', reason: 'etcd-io/etcd#21000', until: '
 
 describe('known failures', () => {
   it('do not fail the run, and are reported with their reason', () => {
-    const markedReport = withKnown(report, [entry], '2026-12-31');
+    const markedReport = decide(report, [entry], '2026-12-31');
     expect(overallVerdict(markedReport.properties)).toBe('ok');
     expect(headline(markedReport.properties)).toBe('The check passed; 1 known failure');
     expect(markedReport.notes).toEqual([]);
@@ -51,26 +53,26 @@ describe('known failures', () => {
   });
 
   it('do not hide new failures, failures on other targets, or failures after their expiry', () => {
-    const verdict = (known: Parameters<typeof withKnown>[1], today = '2026-12-20') =>
-      overallVerdict(withKnown(report, known, today).properties);
+    const verdict = (known: Parameters<typeof decide>[1], today = '2026-12-20') =>
+      overallVerdict(decide(report, known, today).properties);
     expect(verdict([])).toBe('fail');
     expect(verdict([{ ...entry, promise: 'watch' }])).toBe('fail');
     expect(verdict([{ ...entry, promise: 'watch*' }])).toBe('ok');
     expect(verdict([{ ...entry, target: 'reference' }])).toBe('fail');
     expect(verdict([entry], '2027-01-01')).toBe('fail');
-    expect(withKnown(report, [entry], '2027-01-01').notes[0]).toContain('expired after 2026-12-31');
+    expect(decide(report, [entry], '2027-01-01').notes[0]).toContain('expired after 2026-12-31');
   });
 
   it('also cover other checks that failed only as a consequence of them', () => {
     const symptom = { ...property('kv/other', 'fail'), symptomOf: 'kv/watch-prev-kv' };
     const withSymptom = { ...report, properties: [...report.properties, symptom] };
-    expect(overallVerdict(withKnown(withSymptom, [entry], '2026-12-20').properties)).toBe('ok');
+    expect(overallVerdict(decide(withSymptom, [entry], '2026-12-20').properties)).toBe('ok');
   });
 
   it('are pointed out in the report if their check now passes or does not exist', () => {
     const passingEntry = { ...entry, promise: 'linearizable' };
     const unmatchedEntry = { ...entry, promise: 'no-such' };
-    const { notes } = withKnown(report, [passingEntry, unmatchedEntry], '2026-12-20');
+    const { notes } = decide(report, [passingEntry, unmatchedEntry], '2026-12-20');
     expect(notes).toEqual([
       expect.stringContaining('kv/linearizable passed'),
       'known failure no-such matches no check of this run',
@@ -107,7 +109,7 @@ const onEtcd = (...properties: readonly PropertyResult[]): RunReport => ({
   target: { ...report.target, version: '3.4.23' },
 });
 const newFailuresIn = (run: RunReport, text: string): readonly string[] =>
-  withKnown(run, parseKnownFailures(text), TODAY)
+  decide(run, parseKnownFailures(text), TODAY)
     .properties.filter(({ verdict, known }) => verdict !== 'ok' && known === undefined)
     .map(({ id }) => id);
 const entriesOf = (run: RunReport): string => updateKnown('', run, TODAY).text;
@@ -208,7 +210,7 @@ describe('updating known.yaml', () => {
   );
 
   it('also adds all defects that are listed for this etcd release, and no other', () => {
-    const ids = parseKnownFailures(entriesOf(onEtcd())).map(({ finding }) => finding);
+    const ids = parseKnownFailures(entriesOf(onEtcd())).flatMap(namesOfEntry);
     expect(ids).toEqual(expect.arrayContaining(['etcd-io/etcd#17780', 'etcd:reused-watch-id']));
     // This one needs a single member, which the searches of every run start.
     expect(ids).toContain('etcd-io/etcd#12578');
@@ -222,7 +224,7 @@ describe('updating known.yaml', () => {
   ])('adds the listed defects to merged runs, if one is of %s: %s', (version, expected) => {
     const origin = { target: { ...onEtcd().target, version }, command: '' };
     const merged = onEtcd({ ...property('kv/durable', 'fail'), origin });
-    expect(entriesOf(merged).includes('etcd:reused-watch-id')).toBe(expected);
+    expect(entriesOf(merged).includes('release: "etcd 3.4.23"')).toBe(expected);
   });
 
   it.each([
@@ -254,14 +256,16 @@ describe('updating known.yaml', () => {
     const finding = findingOf(findingKinds.lost, { observed: 'gone', ...details });
     const report = onEtcd({ ...property('explore/generated-cases', 'fail'), finding });
     const known = [{ finding: 'etcd:loss-after-snapshot', reason: 'listed' }];
-    expect(withKnown(report, known, TODAY).properties.at(-1)!.known !== undefined).toBe(expected);
+    expect(decide(report, known, TODAY).properties.at(-1)!.known !== undefined).toBe(expected);
   });
 
   it('does not extend or repeat an expired entry', () => {
     const text = '- { finding: lost, reason: mine, until: 2026-12-19 }\n';
     expect(updateKnown(text, run, TODAY)).toEqual({
       text,
-      messages: ['lost expired after 2026-12-19: set a later date, or delete it'],
+      messages: [
+        'the known failure lost expired after 2026-12-19 (mine): set a later date, or delete it',
+      ],
     });
   });
 
@@ -279,7 +283,7 @@ describe('updating known.yaml', () => {
       '- { promise: requests-alive-4, reason: rare, until: 2027-01-03 }',
       '',
     ].join('\n');
-    const { notes } = withKnown(crashes, parseKnownFailures(oldText), TODAY);
+    const { notes } = decide(crashes, parseKnownFailures(oldText), TODAY);
     expect(notes.filter((note) => note.includes('--update-known'))).toHaveLength(2);
     const { text, messages } = updateKnown(oldText, crashes, TODAY);
     expect(text).toContain(`- finding: "${crashAt(3).signature}" # ask Kim\n  reason: mine\n`);

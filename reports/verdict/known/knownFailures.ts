@@ -1,37 +1,42 @@
 /**
- * Marks the failures that known.yaml lists, so that a job passes until something new fails.
+ * Finds the entries of known.yaml that name each result of a run.
  *
- * An entry with the key `finding` covers one defect in any check. One with the key `promise` covers
- * one check, whatever makes it fail. Both also cover the failures that follow from theirs, except
- * crashes, which need their own entry. Known failures are still shown, with their reason.
+ * An entry with the key `finding` names one defect in any check. One with `promise` names a check,
+ * whatever makes it fail. One with `release` names each defect that we list for a release of etcd.
  */
+import { normalize } from 'node:path';
+
 import type { Finding } from '../../../models/check';
-import { describeTrial } from '../../result/changeText';
 import { separateCauses, type RootCause } from '../diagnose';
 import { failuresOf, type DiagnosisInput } from '../failures';
 import { isRefuted, listedNamesOf } from '../../defects/listedDefects';
-import { acceptingNames, currentName } from '../../defects/upstream';
+import { acceptingNames, currentName, isEtcd } from '../../defects/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
-import { readKnownFile } from './knownFile';
-import { whyUnmatchable } from './knownNames';
+import { namesOfEntry } from './knownNames';
 import { checkNameOf, checkIdOf, targetNameOf } from '../../result/checkNames';
+import type { Excuse } from '../../result/excuses';
 import type { PropertyResult, RunReport } from '../../result/runReport';
 
 export { KnownFailuresError, type KnownFailure } from './knownLines';
-
-/** Parses known.yaml. Throws a `KnownFailuresError` with the line number and the problem. */
-export function parseKnownFailures(text: string): readonly KnownFailure[] {
-  return readKnownFile(text).entries.map(({ entry }) => entry);
-}
 
 export type MarkableReport = DiagnosisInput & Pick<RunReport, 'notes' | 'target' | 'baseline'>;
 
 /** The check result that a known.yaml entry is matched against. */
 export interface MatchSubject {
-  readonly property: Pick<PropertyResult, 'id' | 'promise'>;
+  readonly property: Pick<PropertyResult, 'id' | 'promise' | 'finding'>;
   /** The names that known.yaml may use for the defect: signatures and upstream issue ids. */
   readonly names: readonly string[];
   readonly target: string;
+}
+
+/** An entry that names a result. It may have expired. */
+export interface Match {
+  readonly entry: KnownFailure;
+  /** The name or the pattern by which it does. */
+  readonly name: string;
+  readonly reason: Excuse['reason'];
+  /** Whether the run shows that its build lacks the defect with that name. */
+  readonly isRefuted: boolean;
 }
 
 /** The names by which known.yaml can refer to a defect, its signature first. */
@@ -64,24 +69,34 @@ export function isCurrent({ until }: KnownFailure, today: string): boolean {
   return until === undefined || until >= today;
 }
 
-export function describeKnownFailure({ reason, until }: KnownFailure): string {
-  return until === undefined ? reason : `${reason}, until ${until}`;
+export function describeKnownFailure({ reason, until, file, line }: KnownFailure): string {
+  const text = until === undefined ? reason : `${reason}, until ${until}`;
+  return file === undefined ? text : `${text} (accepted by ${file}, line ${line})`;
 }
 
-export function describeExpiry({ finding, promise, until, reason }: KnownFailure): string {
-  return `the known failure ${finding ?? promise} expired after ${until} (${reason})`;
+export function describeExpiry({ finding, promise, release, until, reason }: KnownFailure): string {
+  return `the known failure ${finding ?? promise ?? release} expired after ${until} (${reason})`;
 }
 
+/** A cluster file without a name is known by its path, however that was typed. */
+export function isForTarget({ target, release }: KnownFailure, name: string): boolean {
+  if (release !== undefined && isEtcd({ name }) === 'no') return false;
+  return normalize(target ?? name) === normalize(name);
+}
+
+/** Returns the entries for a result, each with the name that matches. */
 export function entriesFor(
   known: readonly KnownFailure[],
   { property, names, target }: MatchSubject,
-): readonly KnownFailure[] {
-  return known.filter(
-    (entry) =>
-      (entry.target ?? target) === target &&
-      ((entry.finding !== undefined && names.includes(entry.finding)) ||
-        matchesCheck(entry, property)),
-  );
+): readonly Pick<Match, 'entry' | 'name'>[] {
+  const { facts = [] } = property.finding ?? {};
+  return known.flatMap((entry) => {
+    const name =
+      namesOfEntry(entry).find((one) => names.includes(one)) ??
+      (matchesCheck(entry, property) && entry.promise);
+    const hasAllFacts = facts.every((fact) => entry.facts?.includes(fact) ?? true);
+    return name && hasAllFacts && isForTarget(entry, target) ? { entry, name } : [];
+  });
 }
 
 /** Whether the entry's check id matches, with or without a prefix as in `kv/linearizable`. */
@@ -109,7 +124,7 @@ export function targetNameIn(property: PropertyResult, report: MarkableReport): 
 export function withoutKnownMarks<T extends MarkableReport>(report: T): T {
   return {
     ...report,
-    properties: report.properties.map(({ known: _, expiry: __, ...rest }) => rest),
+    properties: report.properties.map(({ known: _, excuse: __, expiry: ___, ...rest }) => rest),
   };
 }
 
@@ -126,16 +141,12 @@ export function withoutFormer(
   return names.filter((name) => !results.some(({ finding }) => finding?.formerSignature === name));
 }
 
-/** Returns the names of the defect behind each failure, and an `isCrash` predicate. */
+/** Returns the names of the defect behind each failure. */
 export function defectNamesIn(
   report: DiagnosisInput,
-  namesOfCause = namesOf,
-): {
-  readonly names: ReadonlyMap<PropertyResult, readonly string[]>;
-  readonly isCrash: (result: PropertyResult) => boolean;
-} {
+  namesOfCause: (cause: RootCause) => readonly string[],
+): ReadonlyMap<PropertyResult, readonly string[]> {
   const failures = new Map(failuresOf(report).map((failure) => [failure.property, failure]));
-  const isCrash = (one: PropertyResult): boolean => failures.get(one)?.finding.crash !== undefined;
   const names = new Map<PropertyResult, readonly string[]>();
   for (const cause of separateCauses(report)) {
     const causeNames = namesOfCause(cause);
@@ -143,125 +154,31 @@ export function defectNamesIn(
     for (const one of cause.symptoms) {
       const { finding, upstream } = failures.get(one)!;
       const issue = upstream === undefined || upstream.condition ? [] : acceptingNames(upstream);
-      names.set(one, [...ownNames(finding), ...issue, ...(isCrash(one) ? [] : causeNames)]);
+      names.set(one, [...ownNames(finding), ...issue, ...(finding.crash ? [] : causeNames)]);
     }
   }
-  return { names, isCrash };
+  return names;
 }
 
-/** Returns the mark that a comparison gave a result, which an entry may have overwritten since. */
-function markOfTrial({ known, trial }: PropertyResult, report: MarkableReport): string | undefined {
-  if (!known || !trial || trial.outcome === 'regression') return undefined;
-  // A night accepts nothing by itself, even if the accepted build has the defect too.
-  return report.baseline?.sinceAccepted ? undefined : describeTrial(trial);
-}
-
-/**
- * Marks the failures that these entries accept, and removes the marks of any earlier entries. Adds
- * notes about expired or unused entries.
- */
-export function withKnown<T extends MarkableReport>(
-  report: T,
+/** Returns the entries that name each result of a report without marks. */
+export function matchesIn(
+  report: MarkableReport,
   known: readonly KnownFailure[],
-  today: string,
-): T {
-  const unmarked = withoutKnownMarks(report);
-  const { names, isCrash } = defectNamesIn(unmarked, (cause) => [
+): ReadonlyMap<PropertyResult, readonly Match[]> {
+  const names = defectNamesIn(report, (cause) => [
     ...namesOf(cause),
     ...listedNamesOf(cause.finding),
     ...(mayBeTorn(cause.finding, cause.places) ? ['torn'] : []),
   ]);
-  const notes = new Set<string>();
-  const usedEntries = new Set<KnownFailure>();
-  const expiries = new Map<PropertyResult, string>();
-  const entryByResult = new Map<PropertyResult, KnownFailure>();
-  for (const property of unmarked.properties) {
+  const matchesOf = (property: PropertyResult): readonly Match[] => {
+    const { signature, aliases } = property.finding ?? {};
     const target = targetNameIn(property, report);
-    const matching = entriesFor(known, { property, names: names.get(property) ?? [], target });
-    const entries: KnownFailure[] = [];
-    for (const entry of matching) {
-      usedEntries.add(entry);
-      if (entry.finding && isRefuted(entry.finding, report, property.target))
-        notes.add(
-          `the known failure ${entry.finding} accepts nothing, because its plans pass: ` +
-            `delete it and its stored plans`,
-        );
-      else entries.push(entry);
-    }
-    const entry = entries.find((entry) => isCurrent(entry, today)) ?? entries[0];
-    if (entry === undefined) continue;
-    if (property.verdict === 'fail' && isCurrent(entry, today)) entryByResult.set(property, entry);
-    else if (property.verdict === 'fail') expiries.set(property, describeExpiry(entry));
-    const note = noteForEntry(entry, property, isCrash(property), today);
-    if (note !== undefined) notes.add(note);
-  }
-  const entryOf = (one: PropertyResult, path: readonly unknown[]): KnownFailure | undefined => {
-    const cause = unmarked.properties.find(({ id }) => id === one.symptomOf);
-    if (entryByResult.has(one) || cause === undefined || path.includes(one))
-      return entryByResult.get(one);
-    const entry = entryOf(cause, [...path, one]);
-    return isCrash(one) && entry?.promise === undefined ? undefined : entry;
+    const entries = entriesFor(known, { property, names: names.get(property) ?? [], target });
+    return entries.map(({ entry, name }) => {
+      const isAlias = name !== signature && aliases?.includes(name);
+      const reason = entry.release ? 'release' : isAlias ? 'trigger' : 'entry';
+      return { entry, name, reason, isRefuted: isRefuted(name, report, property.target) };
+    });
   };
-  const properties = unmarked.properties.map((property, i): PropertyResult => {
-    const entry = entryOf(property, []);
-    if (entry !== undefined) return { ...property, known: describeKnownFailure(entry) };
-    const mark = markOfTrial(report.properties[i]!, report);
-    const expiry = expiries.get(property);
-    return { ...property, ...(mark && { known: mark }), ...(expiry && { expiry }) };
-  });
-  const targets = new Set([
-    report.target.name,
-    ...properties.map((one) => targetNameIn(one, report)),
-  ]);
-  const unusedEntries = known.filter(
-    (entry) => !usedEntries.has(entry) && targets.has(entry.target ?? report.target.name),
-  );
-  const allNotes = new Set([...report.notes, ...notes, ...notesOnUnused(unusedEntries)]);
-  return { ...report, properties, notes: [...allNotes] };
-}
-
-function noteForEntry(
-  entry: KnownFailure,
-  property: PropertyResult,
-  isCrash: boolean,
-  today: string,
-): string | undefined {
-  const { id, verdict } = property;
-  const { promise } = entry;
-  if (verdict === 'ok' && !promise?.includes('*')) {
-    return `${id} passed: remove its known failure entry, unless the failure depends on timing`;
-  }
-  if (verdict !== 'fail') return undefined;
-  if (!isCurrent(entry, today)) return describeExpiry(entry);
-  if (!isCrash || !dependsOnOrder(entry, property)) return undefined;
-  return (
-    `the known failure ${promise} matches crashes by the order in which they are found, so it ` +
-    'can hide a new one: run with --update-known to replace it with a signature'
-  );
-}
-
-const LISTED_MAX = 5;
-
-export function unmatchableNotes(entries: readonly KnownFailure[]): readonly string[] {
-  return entries.flatMap((entry) => {
-    const reason = whyUnmatchable(entry);
-    return reason === undefined
-      ? []
-      : `the known failure ${entry.finding} can match nothing: ${reason}`;
-  });
-}
-
-function notesOnUnused(unusedEntries: readonly KnownFailure[]): readonly string[] {
-  const findings = unusedEntries.flatMap((entry) =>
-    whyUnmatchable(entry) ? [] : (entry.finding ?? []),
-  );
-  const listedNames = findings.slice(0, LISTED_MAX).join(', ');
-  const tail = findings.length > LISTED_MAX ? ` and ${findings.length - LISTED_MAX} more` : '';
-  return [
-    ...unmatchableNotes(unusedEntries),
-    ...unusedEntries
-      .filter(({ finding }) => finding === undefined)
-      .map(({ promise }) => `known failure ${promise} matches no check of this run`),
-    ...(findings.length > 0 ? [`known failures not seen in this run: ${listedNames}${tail}`] : []),
-  ];
+  return new Map(report.properties.map((property) => [property, matchesOf(property)]));
 }

@@ -1,5 +1,7 @@
 /** Tests parsing of hand-written known.yaml files. */
-import { KnownFailuresError, parseKnownFailures, unmatchableNotes } from './knownFailures';
+import { parseKnownFailures } from './knownFile';
+import { unmatchableNotes } from './knownNotes';
+import { KnownFailuresError } from './knownFailures';
 
 it.each(['', '\n', '# Nothing yet.\n', '---\n# Nothing yet.\n', '[]'])(
   'parseKnownFailures finds no entries in: %j',
@@ -36,6 +38,9 @@ it.each([
   ['- { promise: a }', 'no reason and no until'],
   ['- { finding: a, promise: a, reason: b, until: 2027-03-31 }', 'keep one of them'],
   ['- { finding: a, reason: b, until: 2027-03-31, why: c }', '"why" is not one of the fields'],
+  ['- { release: 3.7, reason: b, until: 2027-03-31 }', 'write it as etcd 3.7.5'],
+  ['- { finding: a, release: etcd 3.7.5, reason: b, until: 2027-03-31 }', 'keep one of them'],
+  ['- { finding: a, also: b, reason: b, until: 2027-03-31 }', 'also must be a list'],
   ['\t- a', 'indented with a tab'],
   ['-', 'an entry must be an id'],
   ['finding: a', 'must be a list'],

@@ -15,16 +15,17 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { sum } from '../../../src/base/helpers/lists';
-import { KNOWN_BYTES_MAX, KnownFailuresError, type KnownFailure } from './knownLines';
+import { entryFields, KNOWN_BYTES_MAX, KnownFailuresError, type KnownFailure } from './knownLines';
 import { canonicalName } from './knownNames';
 
 /** A known.yaml entry with the YAML node that it was read from. */
 export interface ParsedEntry {
   readonly entry: KnownFailure;
   readonly node: Scalar | YAMLMap;
+  readonly line: number;
 }
 
-const fields = ['finding', 'promise', 'reason', 'until', 'target'];
+const fields: readonly string[] = entryFields;
 const EXAMPLE = '- { finding: etcd-io/etcd#18667, reason: upgrade in March, until: 2027-03-31 }';
 
 /** An issue number without quotes, where YAML would see a comment: `finding: #1` or `- #1`. */
@@ -35,6 +36,13 @@ const NUMBER_SIGN = '\uff03';
 type Reject = (node: unknown, message: string) => never;
 
 /** Parses known.yaml. Throws a `KnownFailuresError` with the line number and the problem. */
+export function parseKnownFailures(text: string, file?: string): readonly KnownFailure[] {
+  return readKnownFile(text).entries.map(({ entry, line }) =>
+    file === undefined ? entry : { ...entry, file, line },
+  );
+}
+
+/** Like `parseKnownFailures`, but with what an edit of the text needs. */
 export function readKnownFile(text: string): {
   readonly document: Document;
   readonly entries: readonly ParsedEntry[];
@@ -46,9 +54,10 @@ export function readKnownFile(text: string): {
   // The library's search for duplicate keys takes quadratic time, so `entryOf` looks for them.
   const options = { schema: 'failsafe', lineCounter, prettyErrors: false, uniqueKeys: false };
   const document = parseDocument(source, options);
+  const lineOf = (node: unknown): number =>
+    lineCounter.linePos((node as { range?: readonly number[] }).range?.[0] ?? 0).line;
   const reject: Reject = (node, message) => {
-    const offset = (node as { range?: readonly number[] }).range?.[0] ?? 0;
-    throw new KnownFailuresError(`line ${lineCounter.linePos(offset).line}: ${message}`);
+    throw new KnownFailuresError(`line ${lineOf(node)}: ${message}`);
   };
   // The library would search the whole document for each alias.
   const anchors = new Map<string, Node>();
@@ -85,13 +94,14 @@ export function readKnownFile(text: string): {
   assertSize(text.length + sum(copied), 'its aliases expand the file to at least');
   const resolved = (node: unknown): unknown => (isAlias(node) ? targets.get(node) : node);
   const entries = list.items.map((item): ParsedEntry => {
-    const node = resolved(item);
-    if (isMap(node)) return { entry: entryOf(node, resolved, reject), node };
+    const [node, line] = [resolved(item), lineOf(item)];
+    if (isMap(node)) return { entry: entryOf(node, resolved, reject), node, line };
     const id = isScalar(node) ? String(node.value).trim() : '';
     if (id === '') return reject(item, `an entry must be an id, or look like this: ${EXAMPLE}`);
     return {
       entry: { finding: canonicalName(id), promise: id, reason: 'listed as a known failure' },
       node: node as Scalar,
+      line,
     };
   });
   return { document, entries };
@@ -110,7 +120,7 @@ function explanationOf({ code, message }: YAMLError, line = ''): string {
 }
 
 function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Reject): KnownFailure {
-  const entry: Record<string, string> = {};
+  const entry: Record<string, string | readonly string[]> = {};
   for (const { key, value: rawValue } of map.items) {
     const name = String(key);
     if (!fields.includes(name)) {
@@ -119,21 +129,26 @@ function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Rej
     }
     if (name in entry) reject(key, `keys must be unique, but the entry has "${name}" twice`);
     const value = resolved(rawValue);
+    if (name === 'also' || name === 'facts') {
+      const items = isSeq(value) ? value.items.map(resolved) : [undefined];
+      if (!items.every(isScalar)) reject(key, `${name} must be a list, such as [a, b]`);
+      entry[name] = items.map((item) => canonicalName(String(item).trim()));
+      continue;
+    }
     if (value !== null && !isScalar(value)) reject(key, `${name} must be a single value`);
     const text = isScalar(value) ? String(value.value).trim() : '';
     if (text === '') reject(key, `${name} is empty${hintForEmpty(name, value)}`);
     if (name === 'until' && !isValidDate(text)) {
       reject(key, `until "${text}" is not a valid date; write it as 2027-03-31`);
     }
+    if (name === 'release' && !/^etcd 3\.\d+\.\d+/.test(text))
+      reject(key, `release "${text}" is not a release of etcd; write it as etcd 3.7.5`);
     entry[name] = name === 'finding' ? canonicalName(text) : text;
   }
-  if ('finding' in entry && 'promise' in entry) {
-    reject(map, 'the entry has both a "finding" and a "promise" field; keep one of them');
-  }
-  const missing = [
-    ...('finding' in entry || 'promise' in entry ? [] : ['finding']),
-    ...['reason', 'until'].filter((name) => !(name in entry)),
-  ];
+  const [subject = 'finding', other] = fields.slice(0, 3).filter((name) => name in entry);
+  if (other)
+    reject(map, `the entry has both a "${subject}" and a "${other}" field; keep one of them`);
+  const missing = [subject, 'reason', 'until'].filter((name) => !(name in entry));
   if (missing.length > 0) {
     reject(map, `the entry has no ${missing.join(' and no ')}; it should look like ${EXAMPLE}`);
   }

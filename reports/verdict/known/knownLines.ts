@@ -4,18 +4,39 @@ import { crc32 } from 'node:zlib';
 import type { Finding } from '../../../models/check';
 import { findingKinds } from '../../../models/findingKinds';
 
-/** A known failure from known.yaml. It names a `finding` or a check; a bare id is tried as both. */
+/** An entry of known.yaml. It names a finding, a check or a release. A bare id may be either. */
 export interface KnownFailure {
   /** The signature of a finding, or the id of its upstream issue. It has no wildcards. */
   readonly finding?: string;
+  /** The signatures of the other failures that the report has listed under that finding. */
+  readonly also?: readonly string[] | undefined;
+  /** For a change of the record: the checksums of the facts that it accepts. Default: any. */
+  readonly facts?: readonly string[] | undefined;
+  /** A release such as `etcd 3.7.5`, whose listed defects it accepts. */
+  readonly release?: string;
   /** The id of a check, as in `result.json`; `*` matches any text. */
   readonly promise?: string;
   readonly reason: string;
   /** The last day on which the entry applies: `2027-03-31`. Without it, it never expires. */
-  readonly until?: string;
+  readonly until?: string | undefined;
   /** Restricts the entry to this target. Default: all targets. */
-  readonly target?: string;
+  readonly target?: string | undefined;
+  /** Where it stands, if it was read from a file. */
+  readonly file?: string;
+  readonly line?: number;
 }
+
+/** The keys of an entry, in the order in which they are written. It has one of the first three. */
+export const entryFields = [
+  'finding',
+  'promise',
+  'release',
+  'reason',
+  'until',
+  'target',
+  'also',
+  'facts',
+] as const;
 
 /** The types of known.yaml. They have their own file so that they do not depend on `yaml`. */
 export class KnownFailuresError extends Error {
@@ -60,8 +81,19 @@ export function yamlScalar(text: string): string {
   return /^\w(?:[\w./#+@:-]*\w)?$/.test(text) ? text : JSON.stringify(text);
 }
 
-export function knownLine({ finding = '', reason, until, target }: KnownFailure): string {
-  const targetField = target === undefined ? '' : `, target: ${yamlScalar(target)}`;
-  const otherFields = `reason: ${yamlScalar(reason)}, until: ${until}${targetField}`;
-  return `- { finding: ${yamlScalar(finding)}, ${otherFields} }`;
+/** Returns one entry that accepts all of these, under the name and the reason of the first. */
+export function joinedEntry(all: readonly KnownFailure[]) {
+  const [, ...also] = new Set(all.flatMap((one) => [one.finding!, ...(one.also ?? [])]));
+  const facts = [...new Set(all.flatMap((one) => one.facts ?? []))];
+  const entry = all[0] && { ...all[0], also, facts };
+  return { entry, knownYaml: entry ? [knownLine(entry)] : [] };
+}
+
+export function knownLine(entry: KnownFailure): string {
+  const fields = entryFields.flatMap((name) => {
+    const { [name]: value = [] } = entry;
+    if (typeof value === 'string') return `${name}: ${yamlScalar(value)}`;
+    return value.length === 0 ? [] : `${name}: [${value.map(yamlScalar).join(', ')}]`;
+  });
+  return `- { ${fields.join(', ')} }`;
 }

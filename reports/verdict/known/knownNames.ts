@@ -1,4 +1,6 @@
 /** The ways in which people name a defect in known.yaml, and the names that no finding can have. */
+import { cached } from '../../../src/base/helpers/cached';
+import { isListedFor } from '../../defects/listedDefects';
 import { currentName, idsOf, issueWithId } from '../../defects/upstream';
 import { upstreamIssues } from '../../defects/upstreamIssues';
 import type { KnownFailure } from './knownLines';
@@ -19,6 +21,13 @@ export function canonicalName(name: string): string {
   const [only, ...others] = new Set(ids.map(currentName));
   return only !== undefined && others.length === 0 ? only : name;
 }
+
+/** Returns the names of the findings that an entry accepts. */
+export const namesOfEntry = cached(({ finding, also = [], release }: KnownFailure) => {
+  const store = { name: 'etcd', version: release?.slice('etcd '.length) ?? '' };
+  const listed = upstreamIssues.filter((issue) => isListedFor(issue, store));
+  return [finding ?? [], also, listed.map(({ id }) => id)].flat();
+});
 
 /** Says why no finding can have the name of this entry, if that is so. */
 export function whyUnmatchable({ finding, promise }: KnownFailure): string | undefined {

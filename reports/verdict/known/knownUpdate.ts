@@ -7,27 +7,23 @@
  */
 import { isMap, isSeq, type Scalar } from 'yaml';
 
-import { groupBy } from '../../../src/base/helpers/lists';
-import { counted } from '../../../src/base/helpers/words';
-import { targetText } from '../../result/checkNames';
-import { separateCauses, type RootCause } from '../diagnose';
-import { isListedFor, isRefuted, listedNamesOf } from '../../defects/listedDefects';
-import { hasTargets } from '../overview';
+import { isFailedRestore } from '../../result/drills';
+import { decide } from '../decide';
+import { diagnose, separateCauses, type RootCause } from '../diagnose';
+import { isListedFor } from '../../defects/listedDefects';
+import { releasesOf } from '../../defects/upstream';
 import { upstreamIssues } from '../../defects/upstreamIssues';
 import {
   dependsOnOrder,
-  entriesFor,
-  isCurrent,
   namesOf,
   targetNameIn,
   withoutKnownMarks,
-  withKnown,
-  parseKnownFailures,
   type MarkableReport,
   type KnownFailure,
 } from './knownFailures';
-import { readKnownFile, type ParsedEntry } from './knownFile';
+import { parseKnownFailures, readKnownFile, type ParsedEntry } from './knownFile';
 import { knownLine, expiryDateFrom, yamlScalar } from './knownLines';
+import { namesOfEntry } from './knownNames';
 
 export interface KnownUpdate {
   readonly text: string;
@@ -35,7 +31,7 @@ export interface KnownUpdate {
   readonly messages: readonly string[];
 }
 
-/** Later updates find the second group of entries by this comment, so it must never change. */
+/** Earlier versions wrote this above the defects of a release. New entries do not belong there. */
 const HEADING = '# Expected in this release, but not seen when they were added';
 
 /**
@@ -46,12 +42,12 @@ export function updateKnown(
   text: string,
   input: MarkableReport | readonly MarkableReport[],
   today: string,
+  acceptsRelease = true,
 ): KnownUpdate {
   const runs = [input].flat();
   const messages: string[] = [];
   for (const run of runs) text = withFindings(text, run, today, messages);
-  for (const same of groupBy(runs, ({ target }) => targetText(target)).values())
-    text = withExpected(text, same, today, messages);
+  if (acceptsRelease) for (const run of runs) text = withRelease(text, run, today, messages);
   return { text, messages };
 }
 
@@ -77,72 +73,41 @@ function withFindings(
     }
   }
   const known = parseKnownFailures(updatedText);
-  const addedEntries = new Map<string, KnownFailure>();
-  for (const cause of separateCauses(withKnown(report, known, today))) {
-    if (cause.known !== undefined) continue;
-    const expiredEntry = entriesFor(known, {
-      property: cause.witness,
-      names: namesOf(cause),
-      target: targetNameIn(cause.witness, report),
-    }).find((entry) => !isCurrent(entry, today));
-    if (expiredEntry !== undefined) {
-      const { finding, promise, until } = expiredEntry;
-      messages.push(`${finding ?? promise} expired after ${until}: set a later date, or delete it`);
-      continue;
-    }
-    for (const entry of parseKnownFailures(cause.knownYaml.join('\n'))) {
-      const isListed = known.some(
-        (other) => other.finding === entry.finding && other.target === entry.target,
-      );
-      if (!isListed) addedEntries.set(`${entry.finding} ${entry.target}`, entry);
-    }
+  const decided = decide(report, known, today);
+  for (const result of decided.properties) {
+    if (result.expiry) messages.push(`${result.expiry}: set a later date, or delete it`);
+    if (isFailedRestore(result)) messages.push('a backup that does not restore cannot be accepted');
   }
-  const entries = [...addedEntries.values()];
+  // An entry whose plans pass accepts nothing, and neither would a copy of it.
+  const keyOf = (entry: KnownFailure): string => knownLine({ ...entry, reason: '', until: '' });
+  const entries = diagnose(decided).flatMap(({ entry }) =>
+    entry && !known.map(keyOf).includes(keyOf(entry)) ? entry : [],
+  );
   messages.push(...entries.map(({ finding, reason }) => `added ${finding}: ${reason}`));
-  return withLines(updatedText, entries.map(knownLine), []);
+  return withEntries(updatedText, entries);
 }
 
-/** Adds all defects that we list for the release of these runs, as a later run may meet any. */
-function withExpected(
+/** Adds one entry for the defects that we list for a release, since a later run may meet any. */
+function withRelease(
   text: string,
-  runs: readonly MarkableReport[],
+  { properties, target }: MarkableReport,
   today: string,
   messages: string[],
 ): string {
-  const report = runs[0]!;
-  const { properties, target } = report;
   const isMixed = properties.some(
     ({ origin }) => origin && origin.target.version !== target.version,
   );
-  if (isMixed || hasTargets(properties)) return text;
-  const label = properties.find((one) => one.target)?.target;
-  const causes = runs.flatMap(separateCauses);
-  const covered = [
-    ...parseKnownFailures(text).map(({ finding }) => finding),
-    ...causes.map(({ signature }) => signature),
-  ];
-  const issues = upstreamIssues.filter(
-    (one) =>
-      isListedFor(one, target) && !covered.includes(one.id) && !isRefuted(one.id, report, label),
+  const defects = upstreamIssues.filter((issue) => isListedFor(issue, target));
+  const covered = parseKnownFailures(text).flatMap(namesOfEntry);
+  if (isMixed || defects.every(({ id }) => covered.includes(id))) return text;
+  const release = `etcd ${releasesOf(target).join(', ')}`;
+  const losses = defects.filter(({ damagesData }) => damagesData);
+  const reason = `all its known defects${losses.length > 0 ? ', including losses of data' : ''}`;
+  messages.push(
+    `added the release ${release}: ${reason}; delete that line to accept only the findings`,
+    ...losses.map(({ id, title }) => `of those, ${id} loses or corrupts data: ${title}`),
   );
-  const seenNames = causes.flatMap(({ finding }) => listedNamesOf(finding));
-  const seen: string[] = [];
-  const unseen: string[] = [];
-  const losses: string[] = [];
-  for (const { id, title, panics, damagesData } of issues) {
-    const reason = `expected in etcd ${target.version}: ${panics ? 'a crash' : title}`;
-    const line = knownLine({ finding: id, reason, until: expiryDateFrom(today)! });
-    if (seenNames.includes(id)) {
-      seen.push(line);
-      messages.push(`added ${id}: ${title}`);
-    } else {
-      unseen.push(line);
-      if (damagesData) losses.push(`of these, ${id} loses or corrupts data: ${title}`);
-    }
-  }
-  const summary = `added ${counted(unseen.length, 'defect')} of etcd ${target.version}`;
-  if (unseen.length > 0) messages.push(`${summary} as expected, but not seen`, ...losses);
-  return withLines(text, seen, unseen);
+  return withEntries(text, [{ release, reason, until: expiryDateFrom(today) }]);
 }
 
 /**
@@ -180,17 +145,14 @@ function replaceWithSignature(text: string, { node }: ParsedEntry, signature: st
   return replaceSpan(key as Scalar, value as Scalar, `finding: ${yamlScalar(signature)}${lineEnd}`);
 }
 
-/** Adds the entries of seen defects above the heading, and those of the others below it. */
-function withLines(original: string, seen: readonly string[], unseen: readonly string[]): string {
-  if (seen.length + unseen.length === 0) return original;
+function withEntries(original: string, entries: readonly KnownFailure[]): string {
+  if (entries.length === 0) return original;
   const text = asBlockList(original);
   const indent = /^ *(?=-\s)/m.exec(text)?.[0] ?? '';
   const lines = text === '' ? [] : text.replace(/\r?\n?$/, '').split(/\r?\n/);
-  const indented = (line: string): string => indent + line;
-  if (unseen.length > 0 && !text.includes(HEADING)) lines.push(indented(HEADING));
   const position = lines.findIndex((line) => line.includes(HEADING));
-  lines.splice(position + 1, 0, ...unseen.map(indented));
-  lines.splice(position < 0 ? lines.length : position, 0, ...seen.map(indented));
+  const added = entries.map((entry) => indent + knownLine(entry));
+  lines.splice(position < 0 ? lines.length : position, 0, ...added);
   return [...lines, ''].join(original.includes('\r\n') ? '\r\n' : '\n');
 }
 

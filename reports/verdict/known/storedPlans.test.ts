@@ -1,9 +1,9 @@
 import { findingKinds, findingOf, type FindingDetails } from '../../../models';
 import { failed } from '../../result/checkResults';
-import { parseKnownFailures } from './knownFailures';
+import { parseKnownFailures } from './knownFile';
 import { updateKnown } from './knownUpdate';
 import type { StoredRun } from '../../result/storedRuns';
-import { acceptedPlans, isPlanOf, withoutFixed } from './storedPlans';
+import { acceptedPlans, nameOfPlan, withoutFixed } from './storedPlans';
 
 function runWith(signature: string, details: Partial<FindingDetails> = {}) {
   const finding = findingOf(findingKinds.crash, {
@@ -29,8 +29,8 @@ function accepted(run: ReturnType<typeof runWith>) {
 it('the plan of an accepted finding belongs to its entry, and to no other', () => {
   const { known, files } = accepted(runWith('explore:a:b'));
   expect(files).toEqual([expect.stringMatching(/^explore-a-b\.\w{8}\.json$/)]);
-  expect(isPlanOf(known[0]!, files[0]!)).toBe(true);
-  expect(isPlanOf({ finding: 'explore:a', reason: '' }, files[0]!)).toBe(false);
+  expect(nameOfPlan(known[0]!, files[0]!)).toBe('explore:a:b');
+  expect(nameOfPlan({ finding: 'explore:a', reason: '' }, files[0]!)).toBeUndefined();
 });
 
 it.each([
@@ -61,6 +61,6 @@ it.each(['etcd-io/etcd#22167', '#22167', 'https://github.com/etcd-io/etcd/pull/2
     const [entry] = parseKnownFailures(`- { finding: "${name}", reason: r, until: 2099-01-01 }`);
     expect(entry!.finding).toBe('etcd-io/etcd#22134');
     for (const number of [22134, 22167])
-      expect(isPlanOf(entry!, `etcd-io-etcd-${number}.0a1b2c3d.json`)).toBe(true);
+      expect(nameOfPlan(entry!, `etcd-io-etcd-${number}.0a1b2c3d.json`)).toBe(entry!.finding);
   },
 );

@@ -17,6 +17,7 @@ import {
   type KnownFailure,
   type MarkableReport,
 } from './knownFailures';
+import { namesOfEntry } from './knownNames';
 import type { StoredRun } from '../../result/storedRuns';
 
 const SLUG_LENGTH_MAX = 120;
@@ -33,10 +34,12 @@ function prefixOf(name: string): string {
   return slugOf(name).slice(0, SLUG_LENGTH_MAX);
 }
 
-/** Whether a file beside known.yaml belongs to this entry. One entry can have several plans. */
-export function isPlanOf({ finding }: KnownFailure, file: string): boolean {
-  const names = [finding, issueWithId(finding)?.formerId].filter((name) => name !== undefined);
-  return names.map(prefixOf).includes(file.replace(/\.\w+\.json$/, ''));
+/** Returns the name in an entry to which a file beside known.yaml belongs, if there is one. */
+export function nameOfPlan(entry: KnownFailure, file: string): string | undefined {
+  const prefix = file.replace(/\.\w+\.json$/, '');
+  return namesOfEntry(entry).find((name) =>
+    [name, issueWithId(name)?.formerId ?? name].map(prefixOf).includes(prefix),
+  );
 }
 
 /** Whether a plan may be committed. Until a crash is shrunk, a mere request may be its cause. */
@@ -52,7 +55,9 @@ export function acceptedPlans(
   const files = separateCauses(withoutKnownMarks(report)).flatMap((cause) => {
     const { witness: property } = cause;
     const subject = { property, names: namesOf(cause), target: targetNameIn(property, report) };
-    const name = entriesFor(known, subject).find(({ finding }) => finding)?.finding;
+    const name = entriesFor(known, subject).find(
+      ({ entry }) => entry.finding ?? entry.release,
+    )?.name;
     if (name === undefined) return [];
     return replayableIn(cause)
       .filter((finding) => isPublic(cause, finding))

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 
-import { parseKnownFailures, withKnown } from '../known/knownFailures';
+import { decide } from '../decide';
+import { parseKnownFailures } from '../known/knownFile';
 import type { PropertyResult } from '../../result/runReport';
 import { sampleContradiction, sampleReport } from '../../result/testing';
 import { defects, type Defect } from './defects';
@@ -198,10 +199,10 @@ describe('any failures, also with causes that are missing or in a circle', () =>
     fc.assert(
       fc.property(failures, (properties) => {
         const report = reportWith(...properties, legacyFailure('headers'));
-        const yaml = diagnose(withKnown(report, [], '2026-04-30'))
+        const yaml = diagnose(decide(report, [], '2026-04-30'))
           .flatMap(({ knownYaml }) => knownYaml)
           .join('\n');
-        const marked = withKnown(report, parseKnownFailures(yaml), '2026-04-30');
+        const marked = decide(report, parseKnownFailures(yaml), '2026-04-30');
         expect(marked.properties.filter(({ known }) => known === undefined)).toEqual([]);
       }),
     );

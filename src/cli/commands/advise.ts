@@ -31,7 +31,7 @@ import { StoreUnreachable } from '../advise/members';
 import { adviceNotification, unreachableNotification } from '../advise/notification';
 import { observe, type ObserveOptions } from '../advise/observe';
 import { examples, paragraph } from '../help/layout';
-import { markKnown, knownFlag } from '../knownOptions';
+import { decideWith, knownFlag } from '../knownOptions';
 import { warnOnError, notify, notifyFlags } from '../notify';
 import { positiveInteger } from '../numbers';
 import { parseMemoryLimit, duration, defaultSize } from '../units';
@@ -229,7 +229,7 @@ async function run(_: unknown, options: AdviseOptions, command: Command): Promis
 }
 
 function applyKnown(observed: StoreAdvice, { name, known: entries }: AdviseOptions) {
-  const verdict = markKnown(adviceVerdict({ ...observed, name }), entries);
+  const verdict = decideWith(adviceVerdict({ ...observed, name }), entries);
   const known = verdict.properties.flatMap(({ id, known: reason }) =>
     reason ? [[id, reason] as const] : [],
   );

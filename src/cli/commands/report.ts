@@ -16,7 +16,7 @@ import { groupByNight } from '../../../reports/nights/nights';
 import { storedRuns } from '../../../reports/result/storedRuns';
 import { withoutFixed } from '../../../reports/verdict/known/storedPlans';
 import { notify, chatFlags } from '../notify';
-import { accept, markKnown, knownFlags, type KnownFile } from '../knownOptions';
+import { accept, decideWith, knownFlags, type KnownFile } from '../knownOptions';
 import { renderText, rowsFlags } from '../runOutput';
 import { UsageError } from '../../base/runtime/command/usageError';
 import { shellWord } from '../../base/helpers/shell';
@@ -73,7 +73,8 @@ async function reportRuns(runs: readonly string[], options: ReportOptions): Prom
     return;
   const directory = resolve(options.out ?? runs[0]!);
   const storedReport = await read(runs, options.out === undefined ? undefined : directory);
-  const report = markKnown(storedReport, options.known);
+  // Without the file, a stored run keeps the excuses that it had.
+  const report = options.known ? decideWith(storedReport, options.known) : storedReport;
   const paths = writeReports(report, directory);
   print(paths, options, () => renderText(report, directory, options));
   await notify({ message: chatMessageOf(report) }, options);
@@ -107,7 +108,7 @@ async function reportNights(folder: string, options: ReportOptions): Promise<boo
   const known = options.known?.isUpdated ? acceptNights(folder, options.known) : options.known;
   const documents = writeNights(folder, {
     out: options.out ?? folder,
-    mark: (run) => markKnown(run, known),
+    mark: (run) => (known ? decideWith(run, known) : run),
     isOnlyNew: options.onlyNew,
     acceptCommand:
       `npx crucible report ${shellWord(folder)} ` +

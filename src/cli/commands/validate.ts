@@ -1,6 +1,9 @@
 /** `crucible validate`: makes the conformance table of a store, and says what has changed. */
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { makeTarget } from '../../../chaos';
+import { comparedCheck } from '../../../chaos/run/baseline/results';
 import {
   validateAndRecord,
   validateWithBaseline,
@@ -14,16 +17,19 @@ import {
   apiMarkdown,
   apiPage,
   apiText,
+  inconclusive,
+  overallVerdict,
+  passed,
   type ApiTable,
   type MarkableReport,
   type PropertyResult,
 } from '../../../reports';
-import { unacceptedCount } from '../../../reports/result/apiRows';
+import type { Excused } from '../../../reports/result/excuses';
 import type { BaselineComparison } from '../../../reports/result/runReport';
 import { maskedResult } from '../../../reports/result/maskedResult';
 import { writeAtomically } from '../../base/runtime/writeAtomically';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
-import { exitCodeOf, exitCodes } from '../../base/runtime/command/exitCodes';
+import { exitCodeOf } from '../../base/runtime/command/exitCodes';
 import { startTask, type Task } from '../../base/runtime/command/interrupt';
 import { orUsageError, UsageError } from '../../base/runtime/command/usageError';
 import { checkBinaries } from '../verify/binaryCheck';
@@ -31,7 +37,7 @@ import { settleTarget, targetFromOptions, targetFlags, profileFlag } from '../ve
 import { columnsOf } from '../../base/helpers/wrap';
 import { examples, paragraph } from '../help/layout';
 import { htmlFlag, jsonFlag, newCommand, type Flags, type OptionsOf } from '../flags';
-import { knownFlags, markKnown } from '../knownOptions';
+import { decideWith, knownFlags } from '../knownOptions';
 import { readRecord, recordFileOf, storeRecord } from '../knownRecords';
 import { writeMarkdownSection } from '../markdownSection';
 import { allowHelp } from '../verify/liveCluster';
@@ -69,7 +75,8 @@ const helpSections = [
   paragraph(
     'Exit codes: 0 no row fails, or --known accepts it; 1 a row is wrong or gets no response, a ' +
       'member hangs or crashes, or Kubernetes needs a row that is unsupported; 2 the machine ' +
-      'was too busy for some rows, or their set-up failed; 64 bad usage. ' +
+      'was too busy for some rows, their set-up failed, or a stored record is missing; ' +
+      '64 bad usage. ' +
       'With --baseline: 0 no regression, 1 a regression, 2 not all was compared. ' +
       'A regression since the stored record of --known gives 1 too.',
   ),
@@ -95,39 +102,38 @@ async function run(_: unknown, options: Options): Promise<void> {
   const { signal } = task;
   const validation = await validationOf(options, task).finally(() => task.progress.clear());
   const { validated, compared, baseline } = validation;
-  const { target: name, version } = validated.table;
+  const { target: name, version, stopReason } = validated.table;
+  const untried = compared?.findings.find(({ outcome }) => outcome === 'untried');
+  const doubt = untried ? `"${untried.title}": ${untried.reason}` : (compared ?? validation).doubt;
+  const gap = doubt ?? stopReason;
   // The entries have the same names as in `verify`, so that both commands can share one file.
-  const report: MarkableReport = {
-    properties: [...(baseline ? [] : resultsOfTable(validated)), ...(compared?.checks ?? [])],
-    notes: [],
-    target: { name, version, how: '', memberCount: 1 },
-  };
-  const { properties } = markKnown(report, options.known, signal.aborted);
-  const table = withChanges(withKnownRows(validation, properties), validation, {
-    ...report,
-    properties,
-  });
+  const properties = [
+    ...(baseline ? [] : resultsOfTable(validated)),
+    ...(compared?.checks ?? []),
+    gap === undefined ? passed(comparedCheck, {}) : inconclusive(comparedCheck, {}, gap),
+  ];
+  const report = decideWith(
+    { properties, notes: [], target: { name, version, how: '', memberCount: 1 } },
+    options.known && { ...options.known, acceptsRelease: false },
+    signal.aborted,
+  );
+  const rows = { ...withKnownRows(validation, report), ...(doubt && { doubt }) };
+  const table = withChanges(rows, validation, report);
   const api = maskedResult(table);
   if (options.json) printJson(api);
   else process.stdout.write(apiText(api, columnsOf(process.stdout)));
-  if (api.doubt !== undefined)
-    printWarning(
-      `${compared ? 'The comparison is incomplete' : 'No record was stored'}: ${api.doubt}`,
-    );
+  if (api.doubt !== undefined) printWarning(`Inconclusive: ${api.doubt}`);
   if (options.html !== undefined) writeAtomically(options.html, apiPage(api));
   // An interrupted run must not replace a published table with a partial one.
   if (options.markdown !== undefined && !signal.aborted) publish(options.markdown, api);
   const hasChanged = compared?.checks.some(
-    ({ id }) => !properties.find((one) => one.id === id)!.known,
+    ({ id }) => !report.properties.find((one) => one.id === id)!.excuse,
   );
   if (hasChanged && !options.json)
     printWarning(
       '--html FILE shows the facts of each change. --known FILE --update-known accepts them.',
     );
-  const hasGaps = (table.doubt ?? table.stopReason) !== undefined;
-  const verdict =
-    hasChanged || (!baseline && unacceptedCount(table) > 0) ? 'fail' : hasGaps ? 'unknown' : 'ok';
-  process.exitCode = signal.aborted ? exitCodes.interrupted : exitCodeOf(verdict);
+  process.exitCode = exitCodeOf(overallVerdict(report.properties), signal.aborted);
 }
 
 async function validationOf(options: Options, task: Task): Promise<Validation> {
@@ -151,19 +157,25 @@ async function validationOf(options: Options, task: Task): Promise<Validation> {
       validated: await validateFully({ ...clusters, profile, signal, only, isTraced: true }),
     };
   }
-  const file = known && recordFileOf(known.path, name, profile);
+  const isPath = target.kind === 'cluster' && target.file === name;
+  const file = known && recordFileOf(known.path, { name, isPath }, profile);
   if (known?.isUpdated) {
     const validation = await validateAndRecord(work);
     progress.clear();
     if (validation.record && !signal.aborted) storeRecord(file!, validation.record);
     return validation;
   }
-  const record = file && readRecord(file);
-  if (record) return await validateWithRecord(record, work);
+  if (file && existsSync(file)) return await validateWithRecord(readRecord(file), work);
   if (failsOnChange) throw new UsageError(`--fail-on-change needs --baseline TARGET, or ${file}`);
   const onRow = (done: number, total: number, row: string): void =>
     onProgress(`${done} of ${total}: ${row}`);
-  return { validated: await validateFully({ ...clusters, profile, signal, onProgress: onRow }) };
+  const validated = await validateFully({ ...clusters, profile, signal, onProgress: onRow });
+  // A job that has records must not turn into a mere table when its store gets another name.
+  if (!file || !existsSync(dirname(file))) return { validated };
+  return {
+    validated,
+    doubt: `${file} is missing, so only the table was checked; use --update-known`,
+  };
 }
 
 function idsNamed(
@@ -179,13 +191,14 @@ function idsNamed(
   return rows.map(({ what }) => what);
 }
 
-function withKnownRows({ validated }: Validation, properties: readonly PropertyResult[]): ApiTable {
+function marksOf({ known, excuse }: Partial<PropertyResult> = {}): Excused {
+  return known === undefined ? {} : { known, excuse };
+}
+
+function withKnownRows({ validated }: Validation, { properties }: MarkableReport): ApiTable {
   const { table, outcomes, incidents } = validated;
-  const markOf = (failure: ReturnType<typeof failureOfRow>): { readonly known?: string } => {
-    const { known } =
-      properties.find((one) => one.finding?.signature === failure?.finding.signature) ?? {};
-    return known === undefined ? {} : { known };
-  };
+  const markOf = (failure: ReturnType<typeof failureOfRow>): Excused =>
+    marksOf(properties.find((one) => one.finding?.signature === failure?.finding.signature));
   const marks = new Map(
     [...outcomes].map(([row, outcome]) => [
       row.what,
@@ -201,15 +214,11 @@ function withKnownRows({ validated }: Validation, properties: readonly PropertyR
 
 function withChanges(table: ApiTable, validation: Validation, report: MarkableReport): ApiTable {
   const { compared, baseline } = validation;
-  const untried = compared?.findings.find(({ outcome }) => outcome === 'untried');
-  const doubt = untried ? `"${untried.title}": ${untried.reason}` : (compared ?? validation).doubt;
-  const doubted = { ...table, ...(doubt && { doubt }) };
-  if (compared === undefined) return doubted;
-  const findings = compared.findings.map((trial) => {
-    const { known } =
-      report.properties.find((one) => one.trial?.signature === trial.signature) ?? {};
-    return { ...trial, ...(known && { known }) };
-  });
+  if (compared === undefined) return table;
+  const findings = compared.findings.map((trial) => ({
+    ...trial,
+    ...marksOf(report.properties.find((one) => one.trial?.signature === trial.signature)),
+  }));
   const { responses, record } = compared;
   const comparison: BaselineComparison = {
     target: (baseline ?? report).target,
@@ -217,12 +226,12 @@ function withChanges(table: ApiTable, validation: Validation, report: MarkableRe
     responses,
     record,
   };
-  if (baseline === undefined) return { ...doubted, sinceRecord: comparison };
+  if (baseline === undefined) return { ...table, sinceRecord: comparison };
   const rows = table.findings.map((row) => ({
     ...row,
     before: baseline.table?.findings.find(({ what }) => what === row.what)?.result ?? 'notTested',
   }));
-  return { ...doubted, findings: rows, baseline: comparison };
+  return { ...table, findings: rows, baseline: comparison };
 }
 
 function publish(file: string, api: ApiTable): void {

@@ -18,7 +18,7 @@ export function markKnownGroups(
     // A simulator failure has no signature, so match it by the name of its invariant.
     const names = signatures ?? (target === 'simulator' ? [promise] : []);
     const entries = entriesFor(known, { property: { id: promise }, names, target });
-    const entry = entries.find((candidate) => isCurrent(candidate, now.slice(0, 10)));
+    const entry = entries.find((match) => isCurrent(match.entry, now.slice(0, 10)))?.entry;
     return entry === undefined ? group : { ...group, known: describeKnownFailure(entry) };
   });
 }

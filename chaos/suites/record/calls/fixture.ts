@@ -40,11 +40,6 @@ const readers: Readonly<Record<Domain, readonly (readonly [string, Json?])[]>> =
   alarms: [['Alarm']],
 };
 
-/** Returns the calls that show a kind of data. */
-export function readersOf(domain: string): readonly string[] {
-  return readers[domain as Domain]?.map(([rpc]) => rpc) ?? [];
-}
-
 function permission(permType: string, key: string, end: string): Json {
   return { permType, key: base64(key), range_end: base64(end) };
 }

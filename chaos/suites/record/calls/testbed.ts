@@ -76,6 +76,8 @@ export function requireFlag(helpTexts: readonly string[], flag: string): void {
 export class RecordTestbed implements AsyncDisposable {
   readonly admin: Admin;
   readonly fixture: Fixture;
+  /** Stays set if the members have not served after the restart of their state. */
+  isRestarting = false;
   /** The member behind each way. A way that is missing is not available. */
   private readonly members = new Map<Way | undefined, string>();
   /** How many requests root had sent when each way was last up to date. */
@@ -140,7 +142,9 @@ export class RecordTestbed implements AsyncDisposable {
     await fixture.restore(['members']);
     if (state === 'restart') {
       await fixture.setAuth(true);
+      this.isRestarting = true;
       await this.restart(this.names);
+      this.isRestarting = false;
     }
     const others = (await this.findLeader()).filter((name) => name !== members.get('learner'));
     if (others[0] !== undefined)

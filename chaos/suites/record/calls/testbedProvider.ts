@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { isInternalError } from '../../../../src/base/helpers/internalError';
 import { Undecided } from '../../../stage';
+import { WaitTimeout } from '../../../time/wait';
 import type { PartContext, Recording } from '../facts';
 import { isDisturbed } from './admin';
 import { conditionsOf, ways, type Setting } from './settings';
@@ -46,6 +47,8 @@ export class TestbedProvider implements AsyncDisposable {
         const action = [rpc ?? 'prepare a cluster', ...conditionsOf(options)].join(' ');
         const hasCrashed =
           (await testbed.hasCrashed(true)) && recording.addCrashOf(testbed.cluster, action, rpc);
+        if (testbed.isRestarting && !hasCrashed && error instanceof WaitTimeout)
+          recording.addNoService([action, error.message]);
         await this[Symbol.asyncDispose]();
         if (rpc === undefined || isInternalError(error) || suspects.length === TRIES_MAX)
           throw error;

@@ -33,6 +33,12 @@ export function orderOf(calls: readonly string[], routine: readonly string[]): S
   );
 }
 
+/** Whether a call has lost one of the places that `orderOf` gave it. */
+export function lacksPlace(before: string | undefined, now = ''): boolean {
+  const places = now.split(' and ');
+  return now !== ANY_TIME && before?.split(' and ').every((one) => places.includes(one)) === false;
+}
+
 async function callsDuring(
   stage: Stage,
   member: number,

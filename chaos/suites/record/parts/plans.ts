@@ -11,7 +11,7 @@ import type { FeatureName } from '../../../plans/draw/features';
 import { objectList } from '../../../plans/draw/requests';
 import { fitted, withRejectedFeatures } from '../../../plans/format/fit';
 import { offeredFlags } from '../../../plans/format/flags';
-import { isOpaque, restart, type Plan, type Step } from '../../../plans/format/plan';
+import { hasFault, isOpaque, restart, type Plan, type Step } from '../../../plans/format/plan';
 import { planText, readPlan, SAVED_FOLDER } from '../../../plans/format/planFile';
 import { featuresOfStep } from '../../../plans/format/traits';
 import { Unsupported } from '../../../stage';
@@ -64,7 +64,7 @@ export function planPart(title: string, plan: Plan, isResized = true): Part {
       const observer = new PlanRecorder(own, title);
       // The plan goes on after every failure, so the model excuses nothing.
       const options = { isKnown: () => true, lastPhase: 'steps', observer } as const;
-      const { failure, doubt, lines } = await executorUntil(signal).run(own, options);
+      const { failure, doubt, lines, stepCount } = await executorUntil(signal).run(own, options);
       for (const fact of observer.facts(failure?.crash !== undefined)) recording.add(fact);
       if (failure?.crash)
         recording.incidents.push({
@@ -72,6 +72,8 @@ export function planPart(title: string, plan: Plan, isResized = true): Part {
           lines,
         });
       else recording.failure = doubt ?? failure?.actual;
+      if (failure?.symptom === 'no-reads' && own.steps.slice(0, stepCount).some(hasFault))
+        recording.addNoService(lines);
     },
   };
 }

@@ -20,7 +20,7 @@ import { nightsOf } from '../../../../reports/nights/nights';
 import { storedRuns } from '../../../../reports/result/storedRuns';
 import { writeJson } from '../../../../reports/write/json';
 import { exitCodeOf } from '../../../base/runtime/command/exitCodes';
-import { markKnown, openKnownFile } from '../../knownOptions';
+import { decideWith, openKnownFile } from '../../knownOptions';
 import { earlierDefects } from '../../knownPlans';
 import type { FakeStore } from './fakeStore';
 
@@ -80,7 +80,7 @@ export class Job {
       properties: requireEvidence(results),
       replays,
     };
-    const report = markKnown(run, known);
+    const report = decideWith(run, known);
     const { properties } = report;
     const findings = properties.flatMap(({ finding }) => finding ?? []);
     const doubts = properties.flatMap((one) => (one.verdict === 'unknown' ? one.reason! : []));

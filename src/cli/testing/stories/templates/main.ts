@@ -6,14 +6,16 @@
  * With a count of 1, it prints the story and the output of its run. A template, such as
  * `unchanged nights`, leaves out the stories of the others.
  */
+import { excuseReasons } from '../../../../../reports/result/excuses';
 import { addTo } from '../../../../base/helpers/lists';
-import { allExcuses } from './excuses';
 import { drawStory, tell } from './story';
 
 const EXAMPLES_MAX = 12;
 
 async function main(count: number, firstSeed: number, template?: string): Promise<void> {
-  const seeds = new Map<string, number[]>(allExcuses.map((name) => [`green, as ${name}`, []]));
+  const seeds = new Map<string, number[]>(
+    Object.keys(excuseReasons).map((name) => [`green, with the excuse ${name}`, []]),
+  );
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
     const story = drawStory(seed);
     if (template !== undefined && story.template !== template) continue;
@@ -21,7 +23,7 @@ async function main(count: number, firstSeed: number, template?: string): Promis
     const defects = story.defects.map(({ name, planted }) => [name, planted?.symptoms].join());
     if (count === 1) console.log(JSON.stringify({ ...story, defects }), `\n${output}`);
     addTo(seeds, `${truth}: exit code ${code}`, seed);
-    for (const name of excuses) addTo(seeds, `green, as ${name}`, seed);
+    for (const name of excuses) addTo(seeds, `green, with the excuse ${name}`, seed);
   }
   for (const [name, all] of [...seeds].sort())
     if (count > 1 || all.length > 0)

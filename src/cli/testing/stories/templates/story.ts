@@ -3,8 +3,8 @@ import fc from 'fast-check';
 
 import { Random } from '../../../../../chaos/time/random';
 import type { RunReport } from '../../../../../reports';
+import type { Excuse } from '../../../../../reports/result/excuses';
 import { fakeDefects, type FakeDefect } from './defects';
-import { excusesIn } from './excuses';
 import { FakeBuild, type Conditions } from './fakeBuild';
 import { templateLine, Workplace } from './workplace';
 
@@ -85,8 +85,8 @@ export interface Told {
   readonly code: number;
   /** What the run had before it, by the truth. */
   readonly truth: string;
-  /** The ways in which its failures were excused, if it is green. */
-  readonly excuses: readonly string[];
+  /** Why its failures were excused, if it is green. */
+  readonly excuses: readonly Excuse['reason'][];
   readonly report: RunReport;
   readonly output: string;
 }
@@ -137,25 +137,19 @@ export async function tell(story: Story, seed: number): Promise<Told> {
     String(seed),
     builds,
   );
-  const excuses = run.code === 0 ? excusesIn(run.report) : [];
+  const excuses = run.code === 0 ? [...new Set(run.excuses)] : [];
   return { ...run, excuses, truth: truthOf(story, builds[0].seen, past.seen) };
 }
 
 type Builds = readonly [target: FakeBuild, baseline: FakeBuild];
 
-async function pullRequest(
-  place: Workplace,
-  { minutes, accepted }: Story,
-  seed: string,
-  builds: Builds,
-) {
+async function pullRequest(place: Workplace, { minutes }: Story, seed: string, builds: Builds) {
   const values = { $GITHUB_RUN_ID: seed, '--minutes 20': `--minutes ${minutes}` };
   const line = templateLine('pull-request.yml', 'verify etcd', values);
-  const code = await place.crucible(
-    line + (accepted === 'nothing' ? '' : ' --known known.yaml'),
-    ...builds,
-  );
-  return { code, report: place.result(), output: place.output };
+  const code = await place.crucible(line, ...builds);
+  const report = place.result();
+  const excuses = report.properties.flatMap(({ excuse }) => excuse?.reason ?? []);
+  return { code, report, excuses, output: place.output };
 }
 
 async function night(place: Workplace, { minutes }: Story, seed: string, builds: Builds) {
@@ -175,7 +169,7 @@ async function night(place: Workplace, { minutes }: Story, seed: string, builds:
     await place.crucible(`chaos ${lineOf(tests)} ${lineOf('--seed')}`, ...builds);
   const { output } = place;
   const code = await place.crucible(`${lineOf('report nights')} ${lineOf('--exit-code')}`);
-  return { code, report: place.result(`nights/${seed}`), output };
+  return { code, report: place.result(`nights/${seed}`), excuses: place.excusesOfNight(), output };
 }
 
 function truthOf(

@@ -4,6 +4,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 import { packageDirectory, type RunReport } from '../../../../../reports';
+import { excuseOf, nightlyFindings } from '../../../../../reports/nights/findings';
+import { nightsOf } from '../../../../../reports/nights/nights';
+import type { Excuse } from '../../../../../reports/result/excuses';
+import { storedRuns } from '../../../../../reports/result/storedRuns';
 import { buildProgram } from '../../../program';
 import { surroundings } from '../../../runPreset';
 import { machine, type FakeBuild } from './fakeBuild';
@@ -49,6 +53,17 @@ export class Workplace implements Disposable {
 
   result(folder = 'reports/runs'): RunReport {
     return JSON.parse(this.read(join(folder, 'latest/result.json'))) as RunReport;
+  }
+
+  /** Returns why the failures of the last night do not fail it. */
+  excusesOfNight(): readonly Excuse['reason'][] {
+    const nights = nightsOf(storedRuns(join(this.directory, 'nights')).runs);
+    const findings = [...nightlyFindings(nights, 'new'), ...nightlyFindings(nights, 'broken')];
+    const results = nights.nights.at(-1)!.runs.flatMap(({ properties }) => properties);
+    return [
+      ...findings.flatMap((finding) => excuseOf(finding, true) ?? []),
+      ...results.flatMap(({ excuse }) => excuse?.reason ?? []),
+    ];
   }
 
   /** Returns the exit code. The baseline's binary is in a folder named `base` or `.accepted`. */

@@ -1,0 +1,72 @@
+/** Tells the user which entries of known.yaml have expired, match nothing, or are not needed. */
+import { listed } from '../../../src/base/helpers/words';
+import type { PropertyResult } from '../../result/runReport';
+import {
+  dependsOnOrder,
+  describeExpiry,
+  isCurrent,
+  isForTarget,
+  targetNameIn,
+  type KnownFailure,
+  type MarkableReport,
+  type Match,
+} from './knownFailures';
+import { whyUnmatchable } from './knownNames';
+
+const LISTED_MAX = 5;
+
+export function notesOn(
+  report: MarkableReport,
+  known: readonly KnownFailure[],
+  matches: ReadonlyMap<PropertyResult, readonly Match[]>,
+  today: string,
+): readonly string[] {
+  const used = [...matches.values()].flat().map(({ entry }) => entry);
+  const targets = [
+    report.target.name,
+    ...report.properties.map((one) => targetNameIn(one, report)),
+  ];
+  const unused = known.filter(
+    (entry) => !used.includes(entry) && targets.some((target) => isForTarget(entry, target)),
+  );
+  const unseen = unused.flatMap((entry) => (whyUnmatchable(entry) ? [] : (entry.finding ?? [])));
+  return [
+    ...[...matches].flatMap(([result, own]) =>
+      own.flatMap((match) => noteOn(match, result, today) ?? []),
+    ),
+    ...unmatchableNotes(unused),
+    ...unused.flatMap(({ finding, promise }) =>
+      promise && !finding ? `known failure ${promise} matches no check of this run` : [],
+    ),
+    ...(unseen[0] ? [`known failures not seen in this run: ${listed(unseen, LISTED_MAX)}`] : []),
+  ];
+}
+
+function noteOn(
+  { entry, name, isRefuted }: Match,
+  result: PropertyResult,
+  today: string,
+): string | undefined {
+  const { id, verdict, finding } = result;
+  if (isRefuted && !entry.release)
+    return (
+      `the known failure ${name} accepts nothing, because its plans pass: ` +
+      `delete it and its stored plans`
+    );
+  if (verdict === 'ok' && !name.includes('*'))
+    return `${id} passed: remove its known failure entry, unless the failure depends on timing`;
+  if (verdict !== 'fail') return undefined;
+  if (!isCurrent(entry, today)) return describeExpiry(entry);
+  if (!finding?.crash || !dependsOnOrder(entry, result)) return undefined;
+  return (
+    `the known failure ${name} matches crashes by the order in which they are found, so it ` +
+    'can hide a new one: run with --update-known to replace it with a signature'
+  );
+}
+
+export function unmatchableNotes(entries: readonly KnownFailure[]): readonly string[] {
+  return entries.flatMap((entry) => {
+    const reason = whyUnmatchable(entry);
+    return reason ? `the known failure ${entry.finding} can match nothing: ${reason}` : [];
+  });
+}
