@@ -73,8 +73,11 @@ describe('an accepted row', () => {
   const LEASE = 'a key shows its lease';
   const EVENT = 'a put event has the revisions, version and lease of its key';
 
-  it('covers a failure that goes away without its option', () => {
-    expect(isAccepted(row.title, OPTION, needing(OPTION))).toBe(true);
+  it.each([
+    ['goes away without its option', row.title, OPTION, needing(OPTION)],
+    ['is in its field, and needs only a write', LEASE, 'wrong-lease:range', needing('write')],
+  ])('covers a failure that %s', (_, title, mark, details) => {
+    expect(isAccepted(title, mark, details)).toBe(true);
   });
 
   it.each([
@@ -92,6 +95,7 @@ describe('an accepted row', () => {
       OPTION,
       { ...needing(OPTION), differsFrom: ['b'], trigger: 'fault' },
     ],
+    ['is in its field, but needs a restart', LEASE, 'wrong-lease:range', needing('restart')],
     ['is only in its field of a key', LEASE, 'wrong-lease:txn', {}],
     ['is only in its field of a response', 'status includes the leader', 'field:Status.leader', {}],
     ['is only linked to it', EVENT, 'missed', {}],
@@ -113,11 +117,13 @@ it('a torn transaction explains an unclassified violation only among transaction
   expect(causesOf(torn, unordered('register'))).toHaveLength(3);
 });
 
-it('a check without evidence follows only from a defect that denies it that evidence', () => {
+it('a check without evidence follows only from a blocking failure in its history', () => {
   const open = { id: 'txn/serializable', title: '', verdict: 'unknown', evidence: {} } as const;
-  const causeAfter = (kind: 'counting' | 'missed') =>
-    reportOf(failure('requests', kind, ''), open).properties.at(-1)!.symptomOf;
-  expect([causeAfter('counting'), causeAfter('missed')]).toEqual(['requests', undefined]);
+  const causeAfter = (id: string, kind: 'counting' | 'missed') =>
+    reportOf(failure(id, kind, ''), open).properties.at(-1)!.symptomOf;
+  expect(causeAfter('txn/a', 'counting')).toBe('txn/a');
+  expect(causeAfter('txn/a', 'missed')).toBeUndefined();
+  expect(causeAfter('kv/a', 'counting')).toBeUndefined();
 });
 
 it('a basic failure leads the report, and explains only the failures that need its fault', () => {

@@ -16,7 +16,7 @@ import { effectsOfRows } from '../suites/table/effects';
 import { API, signatureOfRow } from '../suites/table/results';
 import type { Outcomes } from '../suites/table/validate';
 import type { Row } from '../suites/table/profiles';
-import { conditionsOf } from '../plans/triage/conditions';
+import { conditionsOf, isCommonplace } from '../plans/triage/conditions';
 
 type Failure = PropertyResult & { readonly finding: Finding };
 
@@ -32,7 +32,7 @@ const graveKinds: readonly string[] = [...Object.values(findingKinds), ...Object
   .map(({ kind }) => kind);
 
 /**
- * These checks cannot get their evidence from a store with such a defect. Without the link, that
+ * These checks cannot get their evidence from a history with such a failure. Without the link, its
  * store would stay inconclusive after its defect is accepted.
  */
 const blockingKinds: Readonly<Record<string, readonly string[]>> = {
@@ -42,18 +42,27 @@ const blockingKinds: Readonly<Record<string, readonly string[]>> = {
 
 function withBlocker<One extends PropertyResult>(result: One, failures: readonly Failure[]): One {
   const own = result.verdict === 'unknown' ? blockingKinds[checkIdOf(result)] : undefined;
-  const blocker = failures.find(({ finding }) => own?.includes(finding.kind));
+  const blocker = failures.find(
+    (one) => own?.includes(one.finding.kind) && placeOf(one) === placeOf(result),
+  );
   return blocker ? { symptomOf: blocker.id, ...result } : result;
 }
 
-/** Whether a failure is no worse than a row, and has gone away without the row's option. */
-function covers({ title, category }: Row, finding: Finding): boolean {
-  const { plan, differsFrom, trigger } = finding;
+/**
+ * Whether the measured trigger of a failure shows it to be a row's defect: it needs the row's
+ * option, or it has the row's wrong field without needing anything.
+ */
+function covers({ title, source, category }: Row, finding: Finding): boolean {
+  const { marks: [symptom = ''] = [], plan, differsFrom, trigger } = finding;
   if (plan === undefined || rankOf(finding.category) < rankOf(category)) return false;
   // The triage has told such a failure apart from the stored form of the row's defect.
   if (differsFrom !== undefined && trigger === 'fault') return false;
-  const conditions = parsePlan(plan).shows?.trigger ?? [];
-  return effectsOfRows[title]?.options?.some((one) => conditions.includes(one)) ?? false;
+  const needs = parsePlan(plan).shows?.trigger;
+  if (effectsOfRows[title]?.options?.some((option) => needs?.includes(option))) return true;
+  const [, rpc, field] = /^(?:KeyValue|(\w+)Response)\.(\w+)$/.exec(source) ?? [];
+  // The triage needs no experiment for a field that the model does not predict.
+  if (symptom === `field:${rpc}.${field}`) return true;
+  return symptom.startsWith(`wrong-${field}`) && needs?.every(isCommonplace) === true;
 }
 
 /**

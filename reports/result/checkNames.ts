@@ -37,6 +37,11 @@ export function checkIdOf(property: PropertyResult): string {
   return splitCheckName(checkNameOf(property)).rule.replace(/-m?\d+$/, '');
 }
 
+/** Whether a drill has found that its backup does not restore. */
+export function isFailedRestore(result: PropertyResult): boolean {
+  return result.verdict === 'fail' && checkIdOf(result) === 'drill-restore';
+}
+
 /** Returns where a check ran: its workload, its scenario, or a phase of `verify`. */
 export function placeOf(property: PropertyResult): string | undefined {
   const { part, rule } = splitCheckName(checkNameOf(property));

@@ -2,9 +2,7 @@
 import { bytesText } from '../../src/etcd/advice';
 import { countText } from '../../src/etcd/advice/text';
 import { plural } from '../../src/base/helpers/words';
-import { checkIdOf } from './checkNames';
 import type { CliInvocation } from './invocation';
-import type { PropertyResult } from './runReport';
 
 export const timedSteps = [
   'restore',
@@ -33,10 +31,6 @@ export const DRILL_TARGET = 'backup';
 /** A drill that ends early has no figures, so its command identifies it. */
 export function isDrill({ invocation }: { readonly invocation?: CliInvocation }): boolean {
   return invocation?.name === 'rehearse';
-}
-
-export function isFailedRestore(result: PropertyResult): boolean {
-  return result.verdict === 'fail' && checkIdOf(result) === 'drill-restore';
 }
 
 export function drillLines(figures: DrillFigures): readonly string[] {

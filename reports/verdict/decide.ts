@@ -7,7 +7,7 @@
 import { isApiDeviation } from '../../models/check';
 import type { Trial } from '../result/changes';
 import { describeTrial } from '../result/changeText';
-import { isFailedRestore } from '../result/drills';
+import { isFailedRestore } from '../result/checkNames';
 import { excuseReasons, type Excuse } from '../result/excuses';
 import type { PropertyResult, RunReport } from '../result/runReport';
 import {

@@ -12,38 +12,25 @@ function failure(id: string, kind: keyof typeof findingKinds, details = {}) {
   return legacyFailure(id, '', { finding });
 }
 
-const attempt = { scenario: 'crashes', point: 'writes:kill', memberCount: 1 };
-const byKill = failure('sweep', 'lost', { traits: ['writes', 'no-power-failure'], attempt });
-const byPower = failure('sweep', 'lost', { traits: ['writes', 'power'], attempt });
-const consequences = [
-  failure('kv/durable', 'lost'),
-  failure('kv/reads', 'incomplete'),
-  failure('explore/restart', 'missing', { traits: ['kill'] }),
-];
+const byKill = failure('basic', 'lost', { breaks: 'restart' });
+const consequences = (['lost', 'incomplete', 'missing'] as const).map((kind) =>
+  failure(`kv/${kind}`, kind, { explainedBy: 'basic' }),
+);
 
-it('losses after restarts join the loss by a plain kill, and its entry names each of them', () => {
-  const causes = diagnose(reportWith(byKill, ...consequences));
-  expect(causes.map(({ symptoms, entry }) => [symptoms.length, entry!.also!.length])).toEqual([
-    [3, 3],
+it('linked failures are one finding, whose entry names each of them', () => {
+  const causes = diagnose(reportWith(...consequences, byKill, failure('other', 'stale')));
+  expect(
+    causes.map(({ signature, symptoms, entry }) => [signature, symptoms.length, entry!.also]),
+  ).toEqual([
+    ['basic', 3, expect.arrayContaining(consequences.map(({ id }) => id))],
+    ['other', 0, []],
   ]);
 });
 
-it('a loss by a power failure explains no other finding', () => {
-  expect(diagnose(reportWith(byPower, ...consequences))).toHaveLength(4);
-});
-
-it.each([
-  failure('explore/partition', 'missing', { traits: ['kill', 'partition'] }),
-  failure('txn/durable', 'lost', { trigger: 'client', fault: undefined }),
-  failure('txn/reads', 'incomplete'),
-])('$id stays a finding of its own', (other) => {
-  expect(diagnose(reportWith(byKill, ...consequences, other))).toHaveLength(2);
-});
-
 it('accepting the loss by a kill does not accept the joined findings', () => {
-  const known = [{ finding: 'sweep', reason: 'accepted', until: '2030-01-01' }];
+  const known = [{ finding: 'basic', reason: 'accepted', until: '2030-01-01' }];
   const { properties } = decide(reportWith(byKill, ...consequences), known, '2027-01-01');
-  expect(properties.filter((one) => one.known).map(({ id }) => id)).toEqual(['sweep']);
+  expect(properties.filter((one) => one.known).map(({ id }) => id)).toEqual(['basic']);
 });
 
 it('findings that are accepted for different reasons stay joined', () => {
@@ -56,6 +43,6 @@ it('a regression comes before other findings of its kind, but after more severe 
   const tally = { runs: 6, failures: 6 };
   const counts = { target: tally, baseline: { ...tally, failures: 0 } };
   const trial = { ...stale.finding!, ...counts, outcome: 'regression' } as const;
-  const causes = diagnose(reportWith(other, { ...stale, trial }, byPower));
-  expect(causes.map(({ signature }) => signature)).toEqual(['sweep', 'new', 'other']);
+  const causes = diagnose(reportWith(other, { ...stale, trial }, byKill));
+  expect(causes.map(({ signature }) => signature)).toEqual(['basic', 'new', 'other']);
 });

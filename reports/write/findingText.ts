@@ -162,10 +162,11 @@ export function reportTitle(report: Summarized, causes: readonly RootCause[]): s
 
 /** Converts a finding for result.json, replacing its check results with their ids. */
 export function causeRecord(cause: RootCause): object {
-  const { witness, properties, symptoms, entry: _, crashTitle = cause.title, ...rest } = cause;
+  const { witness, properties, symptoms, crashTitle = cause.title, ...rest } = cause;
   return {
     ...rest,
     title: crashTitle,
+    entry: undefined,
     witness: witness.id,
     properties: properties.map(({ id }) => id),
     symptoms: symptoms.map(({ id }) => id),

@@ -8,7 +8,7 @@ import { counted } from '../../../src/base/helpers/words';
 import type { RecordResults } from '../../suites/record/results';
 import { isOwnFailure } from './trials';
 
-export const comparedCheck = defineCheck({
+const comparedCheck = defineCheck({
   id: 'baseline/compared',
   title: 'Every finding was tried on the baseline, and the records of both builds were compared',
   failureTitle: 'The builds could not be compared',
@@ -66,7 +66,7 @@ function distinct(trials: readonly Trial[]): readonly Trial[] {
 }
 
 /** Says whether the comparison did its work. Without that, "no regression" would prove nothing. */
-function comparedResult(
+export function comparedResult(
   trials: readonly Trial[],
   { record, doubt }: Partial<RecordResults> = {},
 ): CheckResult {

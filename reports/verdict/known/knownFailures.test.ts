@@ -269,30 +269,17 @@ describe('updating known.yaml', () => {
     });
   });
 
-  it('replaces order-dependent check ids such as requests-alive-3 with stable signatures', () => {
+  it('keeps a check id that depends on the order of discovery, with a warning', () => {
     const crashes = runOf(
-      failure('requests-alive', crashAt(1, 'hash {}')),
+      failure('requests-alive', crashAt(1)),
       failure('requests-alive-2', crashAt(2)),
-      failure('requests-alive-3', crashAt(3, 'status {}')),
     );
-    const oldText = [
-      '- { promise: requests-alive, reason: "Crashes: alarm { action: 99 }", until: 2027-01-01 }',
-      '- promise: requests-alive-3 # ask Kim',
-      '  reason: mine',
-      '  until: 2027-01-02',
-      '- { promise: requests-alive-4, reason: rare, until: 2027-01-03 }',
-      '',
-    ].join('\n');
-    const { notes } = decide(crashes, parseKnownFailures(oldText), TODAY);
-    expect(notes.filter((note) => note.includes('--update-known'))).toHaveLength(2);
-    const { text, messages } = updateKnown(oldText, crashes, TODAY);
-    expect(text).toContain(`- finding: "${crashAt(3).signature}" # ask Kim\n  reason: mine\n`);
-    expect(parseKnownFailures(text).map(({ finding, promise }) => finding ?? promise)).toEqual([
-      crashAt(2).signature,
-      crashAt(3).signature,
-      'requests-alive-4',
-      crashAt(1).signature,
+    const oldText = '- { promise: requests-alive-2, reason: rare, until: 2027-01-03 }\n';
+    const known = parseKnownFailures(updateKnown(oldText, crashes, TODAY).text);
+    expect(known).toMatchObject([
+      { promise: 'requests-alive-2' },
+      { finding: crashAt(1).signature },
     ]);
-    expect(messages).toContainEqual(expect.stringMatching(/^kept entry requests-alive-4/));
+    expect(decide(crashes, known, TODAY).notes).toEqual([expect.stringContaining('by the order')]);
   });
 });

@@ -13,7 +13,7 @@ import { isRefuted, listedNamesOf } from '../../defects/listedDefects';
 import { acceptingNames, currentName, isEtcd } from '../../defects/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { namesOfEntry } from './knownNames';
-import { checkNameOf, checkIdOf, targetNameOf } from '../../result/checkNames';
+import { checkNameOf, targetNameOf } from '../../result/checkNames';
 import type { Excuse } from '../../result/excuses';
 import type { PropertyResult, RunReport } from '../../result/runReport';
 
@@ -108,12 +108,6 @@ function matchesCheck({ promise }: KnownFailure, property: MatchSubject['propert
     .join('.*');
   const expected = new RegExp(`^(?:.*[/:] ?)?${pattern}$`);
   return expected.test(property.id) || expected.test(checkNameOf(property));
-}
-
-/** Whether the entry's check id depends on failure order, so it may later match another defect. */
-export function dependsOnOrder(entry: KnownFailure, property: PropertyResult): boolean {
-  if (entry.promise?.includes('*') !== false || !matchesCheck(entry, property)) return false;
-  return /-\d+$/.test(entry.promise) || /^requests\b/.test(checkIdOf(property));
 }
 
 export function targetNameIn(property: PropertyResult, report: MarkableReport): string {

@@ -18,13 +18,6 @@ import { sum } from '../../../src/base/helpers/lists';
 import { entryFields, KNOWN_BYTES_MAX, KnownFailuresError, type KnownFailure } from './knownLines';
 import { canonicalName } from './knownNames';
 
-/** A known.yaml entry with the YAML node that it was read from. */
-export interface ParsedEntry {
-  readonly entry: KnownFailure;
-  readonly node: Scalar | YAMLMap;
-  readonly line: number;
-}
-
 const fields: readonly string[] = entryFields;
 const EXAMPLE = '- { finding: etcd-io/etcd#18667, reason: upgrade in March, until: 2027-03-31 }';
 
@@ -37,16 +30,14 @@ type Reject = (node: unknown, message: string) => never;
 
 /** Parses known.yaml. Throws a `KnownFailuresError` with the line number and the problem. */
 export function parseKnownFailures(text: string, file?: string): readonly KnownFailure[] {
-  return readKnownFile(text).entries.map(({ entry, line }) =>
-    file === undefined ? entry : { ...entry, file, line },
-  );
+  return readKnownFile(text, file).entries;
 }
 
-/** Like `parseKnownFailures`, but with what an edit of the text needs. */
-export function readKnownFile(text: string): {
-  readonly document: Document;
-  readonly entries: readonly ParsedEntry[];
-} {
+/** With the name of the `file`, each entry says where it stands. */
+export function readKnownFile(
+  text: string,
+  file?: string,
+): { readonly document: Document; readonly entries: readonly KnownFailure[] } {
   assertSize(text.length, 'the file has');
   const lineCounter = new LineCounter();
   // Parse strings only, so that dates do not become timestamps. A lone CR is a line break too.
@@ -93,16 +84,14 @@ export function readKnownFile(text: string): {
   const copied = [...targets.values()].map(({ range }) => range![1] - range![0]);
   assertSize(text.length + sum(copied), 'its aliases expand the file to at least');
   const resolved = (node: unknown): unknown => (isAlias(node) ? targets.get(node) : node);
-  const entries = list.items.map((item): ParsedEntry => {
-    const [node, line] = [resolved(item), lineOf(item)];
-    if (isMap(node)) return { entry: entryOf(node, resolved, reject), node, line };
+  const entries = list.items.map((item): KnownFailure => {
+    const node = resolved(item);
+    const place = file !== undefined && { file, line: lineOf(item) };
+    if (isMap(node)) return { ...entryOf(node, resolved, reject), ...place };
     const id = isScalar(node) ? String(node.value).trim() : '';
     if (id === '') return reject(item, `an entry must be an id, or look like this: ${EXAMPLE}`);
-    return {
-      entry: { finding: canonicalName(id), promise: id, reason: 'listed as a known failure' },
-      node: node as Scalar,
-      line,
-    };
+    const reason = 'listed as a known failure';
+    return { finding: canonicalName(id), promise: id, reason, ...place };
   });
   return { document, entries };
 }

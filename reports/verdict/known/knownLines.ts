@@ -77,7 +77,7 @@ export function reasonFor(finding: Finding): string {
   return `${findingKinds.crash.failureTitle}${place === undefined ? '' : ` in ${place}`}`;
 }
 
-export function yamlScalar(text: string): string {
+function yamlScalar(text: string): string {
   return /^\w(?:[\w./#+@:-]*\w)?$/.test(text) ? text : JSON.stringify(text);
 }
 

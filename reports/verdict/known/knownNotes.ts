@@ -2,7 +2,6 @@
 import { listed } from '../../../src/base/helpers/words';
 import type { PropertyResult } from '../../result/runReport';
 import {
-  dependsOnOrder,
   describeExpiry,
   isCurrent,
   isForTarget,
@@ -57,10 +56,10 @@ function noteOn(
     return `${id} passed: remove its known failure entry, unless the failure depends on timing`;
   if (verdict !== 'fail') return undefined;
   if (!isCurrent(entry, today)) return describeExpiry(entry);
-  if (!finding?.crash || !dependsOnOrder(entry, result)) return undefined;
+  if (!finding?.crash || !/^requests\b[^*]*$|-\d+$/.test(entry.promise ?? '')) return undefined;
   return (
     `the known failure ${name} matches crashes by the order in which they are found, so it ` +
-    'can hide a new one: run with --update-known to replace it with a signature'
+    'can hide a new one: delete it, and run with --update-known'
   );
 }
 

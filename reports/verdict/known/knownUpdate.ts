@@ -5,24 +5,17 @@
  * preserved. No entry is removed, because one run does not reach every defect. No entry is
  * extended, because the expiry date exists to make someone review the failure again.
  */
-import { isMap, isSeq, type Scalar } from 'yaml';
+import { isSeq } from 'yaml';
 
-import { isFailedRestore } from '../../result/drills';
+import { isFailedRestore } from '../../result/checkNames';
 import { decide } from '../decide';
-import { diagnose, separateCauses, type RootCause } from '../diagnose';
+import { diagnose } from '../diagnose';
 import { isListedFor } from '../../defects/listedDefects';
 import { releasesOf } from '../../defects/upstream';
 import { upstreamIssues } from '../../defects/upstreamIssues';
-import {
-  dependsOnOrder,
-  namesOf,
-  targetNameIn,
-  withoutKnownMarks,
-  type MarkableReport,
-  type KnownFailure,
-} from './knownFailures';
-import { parseKnownFailures, readKnownFile, type ParsedEntry } from './knownFile';
-import { knownLine, expiryDateFrom, yamlScalar } from './knownLines';
+import type { MarkableReport, KnownFailure } from './knownFailures';
+import { parseKnownFailures, readKnownFile } from './knownFile';
+import { knownLine, expiryDateFrom } from './knownLines';
 import { namesOfEntry } from './knownNames';
 
 export interface KnownUpdate {
@@ -57,23 +50,9 @@ function withFindings(
   today: string,
   messages: string[],
 ): string {
+  const known = parseKnownFailures(text);
   // Use today's date, so that new entries do not expire early if the run is old.
-  const report = { ...withoutKnownMarks(run), startedAt: today };
-  const causes = separateCauses(report);
-  let updatedText = text;
-  // Edit from the end, so that the positions of the other entries stay valid.
-  for (const parsed of readKnownFile(text).entries.toReversed()) {
-    const { promise } = parsed.entry;
-    const signature = signatureFor(parsed.entry, causes, report);
-    if (signature !== undefined) {
-      updatedText = replaceWithSignature(updatedText, parsed, signature);
-      messages.unshift(`replaced check id ${promise} with finding ${signature}`);
-    } else if (/^requests[a-z-]*-(?:alive|\d+)$/.test(promise ?? '')) {
-      messages.unshift(`kept entry ${promise}: it matched nothing and can hide new failures`);
-    }
-  }
-  const known = parseKnownFailures(updatedText);
-  const decided = decide(report, known, today);
+  const decided = decide({ ...run, startedAt: today }, known, today);
   for (const result of decided.properties) {
     if (result.expiry) messages.push(`${result.expiry}: set a later date, or delete it`);
     if (isFailedRestore(result)) messages.push('a backup that does not restore cannot be accepted');
@@ -84,7 +63,7 @@ function withFindings(
     entry && !known.map(keyOf).includes(keyOf(entry)) ? entry : [],
   );
   messages.push(...entries.map(({ finding, reason }) => `added ${finding}: ${reason}`));
-  return withEntries(updatedText, entries);
+  return withEntries(text, entries);
 }
 
 /** Adds one entry for the defects that we list for a release, since a later run may meet any. */
@@ -108,41 +87,6 @@ function withRelease(
     ...losses.map(({ id, title }) => `of those, ${id} loses or corrupts data: ${title}`),
   );
   return withEntries(text, [{ release, reason, until: expiryDateFrom(today) }]);
-}
-
-/**
- * Returns the signature that should replace an order-dependent id such as `requests-alive-2`. If
- * the entry's reason names a defect, that one wins, since the id may now belong to another.
- */
-function signatureFor(
-  entry: KnownFailure,
-  causes: readonly RootCause[],
-  report: MarkableReport,
-): string | undefined {
-  const onTarget = causes.filter(({ witness }) => {
-    return entry.target === undefined || entry.target === targetNameIn(witness, report);
-  });
-  const byId = onTarget.find(({ properties }) => properties.some((p) => dependsOnOrder(entry, p)));
-  const isRequestCheck = /^requests\b[^*]*$/.test(entry.promise ?? '');
-  if (byId === undefined && !isRequestCheck) return undefined;
-  const { reason } = entry;
-  const namedInReason = onTarget.find((cause) => {
-    const request = cause.finding.step?.text;
-    return namesOf(cause).includes(reason) || (request && reason.endsWith(`: ${request}`));
-  });
-  if (namedInReason !== undefined) return namesOf(namedInReason)[0];
-  if (byId === undefined) return undefined;
-  const isIssue = /^(?:[\w-]+\/[\w-]+#\d+|GHSA(?:-\w{4}){3})$/.test(reason);
-  return isIssue ? reason : namesOf(byId)[0];
-}
-
-function replaceWithSignature(text: string, { node }: ParsedEntry, signature: string): string {
-  const replaceSpan = (from: Scalar, to: Scalar, replacement: string): string =>
-    `${text.slice(0, from.range![0])}${replacement}${text.slice(to.range![1])}`;
-  if (!isMap(node)) return replaceSpan(node, node, yamlScalar(signature));
-  const { key, value } = node.items.find((pair) => String(pair.key) === 'promise')!;
-  const lineEnd = /\r?\n$/.exec(text.slice(0, (value as Scalar).range![1]))?.[0] ?? '';
-  return replaceSpan(key as Scalar, value as Scalar, `finding: ${yamlScalar(signature)}${lineEnd}`);
 }
 
 function withEntries(original: string, entries: readonly KnownFailure[]): string {

@@ -56,7 +56,7 @@ export const scenarioFlags = {
   ...baselineFlags,
   ...diffFlag,
   '--minutes <time>': {
-    help: 'deadline of the run; spare time goes to more tests',
+    help: 'deadline of the run; spare time goes to more tests, and --baseline may need longer',
     parse: duration('minutes'),
   },
 } satisfies Flags;

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { makeTarget } from '../../../chaos';
-import { comparedCheck } from '../../../chaos/run/baseline/results';
+import { comparedResult } from '../../../chaos/run/baseline/results';
 import {
   validateAndRecord,
   validateWithBaseline,
@@ -17,9 +17,7 @@ import {
   apiMarkdown,
   apiPage,
   apiText,
-  inconclusive,
   overallVerdict,
-  passed,
   type ApiTable,
   type MarkableReport,
   type PropertyResult,
@@ -102,15 +100,15 @@ async function run(_: unknown, options: Options): Promise<void> {
   const { signal } = task;
   const validation = await validationOf(options, task).finally(() => task.progress.clear());
   const { validated, compared, baseline } = validation;
-  const { target: name, version, stopReason } = validated.table;
-  const untried = compared?.findings.find(({ outcome }) => outcome === 'untried');
-  const doubt = untried ? `"${untried.title}": ${untried.reason}` : (compared ?? validation).doubt;
-  const gap = doubt ?? stopReason;
+  const { target: name, version } = validated.table;
+  const whole = comparedResult(compared?.findings ?? [], compared ?? { doubt: validation.doubt });
+  const doubt = whole.reason;
   // The entries have the same names as in `verify`, so that both commands can share one file.
   const properties = [
-    ...(baseline ? [] : resultsOfTable(validated)),
+    // With a baseline, a wrong row fails only as a regression.
+    ...resultsOfTable(validated).filter(({ verdict }) => !baseline || verdict !== 'fail'),
     ...(compared?.checks ?? []),
-    gap === undefined ? passed(comparedCheck, {}) : inconclusive(comparedCheck, {}, gap),
+    whole,
   ];
   const report = decideWith(
     { properties, notes: [], target: { name, version, how: '', memberCount: 1 } },
