@@ -94,6 +94,10 @@ describe('an accepted change', () => {
     expect(overallVerdict(properties)).toBe(verdict);
   });
 
+  it('keeps the checksums that known.yaml files have stored', async () => {
+    expect(await accepting(...rejecting(9))).toContain('facts: [9d00n]');
+  });
+
   it('covers a row with its error only if the user has seen that row', async () => {
     const facts = [...rejecting(9), row({ result: 'unsupported', Range: 'b' }, [rejected.error])];
     const report = await decided(await accepting(...rejecting(9)), ...facts);

@@ -27,7 +27,7 @@ import type { BaselineComparison } from '../../../reports/result/runReport';
 import { maskedResult } from '../../../reports/result/maskedResult';
 import { writeAtomically } from '../../base/runtime/writeAtomically';
 import { baselineFlags, baselineFromOptions } from '../baselineOptions';
-import { exitCodeOf } from '../../base/runtime/command/exitCodes';
+import { exitCodeOf, exitCodes } from '../../base/runtime/command/exitCodes';
 import { startTask, type Task } from '../../base/runtime/command/interrupt';
 import { orUsageError, UsageError } from '../../base/runtime/command/usageError';
 import { checkBinaries } from '../verify/binaryCheck';
@@ -131,7 +131,8 @@ async function run(_: unknown, options: Options): Promise<void> {
     printWarning(
       '--html FILE shows the facts of each change. --known FILE --update-known accepts them.',
     );
-  process.exitCode = exitCodeOf(overallVerdict(report.properties), signal.aborted);
+  const verdict = overallVerdict(report.properties);
+  process.exitCode = signal.aborted ? exitCodes.interrupted : exitCodeOf(verdict);
 }
 
 async function validationOf(options: Options, task: Task): Promise<Validation> {
