@@ -170,3 +170,15 @@ it.each([
   },
   120_000,
 );
+
+beyondSample(it)(
+  'validate is inconclusive if known.records lacks the record of its store',
+  () => {
+    mkdirSync(join(DIRECTORY, 'other.records'));
+    writeFileSync(join(DIRECTORY, 'other.yaml'), '');
+    const words = 'validate reference --profile kubernetes --known other.yaml';
+    const { status, stderr } = crucible(words);
+    expect([status, stderr]).toEqual([2, expect.stringContaining('reference.kubernetes.jsonl')]);
+  },
+  600_000,
+);

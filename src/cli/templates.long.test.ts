@@ -23,10 +23,6 @@ function storyOf(changed: string, old: string, more: Partial<Story> = {}): Story
   return { ...usual, minutes: 10, slowness: 1, oldRates: [1], defects, ...more };
 }
 
-const acceptedRegression = storyOf('missed events', 'nothing', {
-  change: 'new',
-  accepted: 'a check',
-});
 /** The compiler asks for a story of each new reason. */
 const green: Readonly<Record<Excuse['reason'], readonly Story[]>> = {
   entry: [
@@ -95,13 +91,28 @@ it.each([
   },
 );
 
-it('the headline of a run with an accepted regression does not deny it', async () => {
-  const { output } = await tell(acceptedRegression, 1);
-  expect(output).toContain('Only accepted regressions against the baseline');
-});
+describe('a comparison with --minutes 10', () => {
+  it('goes on until a rare race is decided', async () => {
+    const story = storyOf('other missed events', 'missed events', { change: 'once' });
+    const { code, report } = await tell(story, 1);
+    expect([code, report.seconds > 600]).toEqual([0, true]);
+  });
 
-it('a failure that never recurs, and that nothing explains, is not decided', async () => {
-  expect((await tell(storyOf('coded situation', 'nothing', { change: 'once' }), 1)).code).toBe(2);
+  it('leaves a failure that never recurs undecided, within four times that time', async () => {
+    const { code, report } = await tell(
+      storyOf('coded situation', 'nothing', { change: 'once' }),
+      1,
+    );
+    expect([code, report.seconds <= 4 * 600]).toEqual([2, true]);
+  });
+
+  it.each([
+    ['none', 0],
+    ['new', 1],
+  ] as const)('ends on time if the change is %s', async (change, expected) => {
+    const { code, report } = await tell(storyOf('missed events', 'lost writes', { change }), 1);
+    expect([code, report.seconds <= 600]).toEqual([expected, true]);
+  });
 });
 
 describe('a run of single tests', () => {
@@ -124,6 +135,37 @@ describe('a run of single tests', () => {
     expect(place.output).toContain('FOUND');
     expect(await place.crucible(line, buildWith([named('panic'), 1]))).toBe(0);
     expect(place.output).not.toContain('FOUND');
+  });
+
+  it('is inconclusive if its deadline leaves out a part of the record', async () => {
+    using place = new Workplace();
+    const line = `${BUILDS} --only api --minutes 2`;
+    expect(await place.crucible(line, buildWith(), buildWith())).toBe(2);
+    expect(place.result().baseline!.record!.omitted).toBeDefined();
+  });
+
+  it('gives an old copy of nightly.sh the time that the new one has', async () => {
+    const [copied, current] = [buildWith(), buildWith()];
+    const limits = [
+      [copied, '--minutes 1'],
+      [current, '--search-minutes 1 --minutes 240'],
+    ] as const;
+    for (const [build, limit] of limits) {
+      using place = new Workplace();
+      for (const file of ['accepted/etcd', 'branch/etcd']) place.write(file, 'same');
+      place.write('accepted/flags', '');
+      const night = `chaos explore kill etcd:branch/etcd --baseline accepted:accepted --seed 1`;
+      expect(await place.crucible(`${night} ${limit}`, build, buildWith())).toBe(0);
+    }
+    expect(copied.log).toEqual(current.log);
+  });
+
+  it('does not deny an accepted regression in its headline', async () => {
+    using place = new Workplace();
+    place.write('known.yaml', '- missed');
+    const builds = [buildWith([named('missed events'), 1]), buildWith()] as const;
+    expect(await place.crucible(`${BUILDS} --only kv --known known.yaml`, ...builds)).toBe(0);
+    expect(place.output).toContain('Only accepted regressions against the baseline');
   });
 
   it('lists a fix', async () => {

@@ -105,13 +105,25 @@ describeWithEtcd('the record of etcd', () => {
     900_000,
   );
 
+  beyondSample(it).each(['calls after a restart', 'generated plan 1 '])(
+    'shows in the part %s a member that does not serve after its restart',
+    async (start) => {
+      const silent = etcdWith('', '[ ! -d "$4/member" ] || exec sleep 600');
+      const { name } = parts.find((part) => part.name.startsWith(start))!;
+      expect(await changesOf(silent, name)).toEqual([
+        'regression: A member did not serve after its restart',
+      ]);
+    },
+    900_000,
+  );
+
   if (fileGateSkipReason()) it.todo(`skipped: ${fileGateSkipReason()}`);
   else
     beyondSample(it)(
       'shows a sync that is gone',
       async () => {
         expect(await changesOf(etcdWith('--unsafe-no-fsync'), 'file calls: writes')).toContain(
-          'changed: During writes, a member no longer syncs member/wal/N-N.wal',
+          'regression: During writes, a member no longer syncs member/wal/N-N.wal',
         );
       },
       900_000,
