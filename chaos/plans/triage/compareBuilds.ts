@@ -23,6 +23,8 @@ export interface Question {
   readonly goesOn: (tallies: Tallies) => boolean | Promise<boolean>;
   /** Default: the other build must show the failure itself. */
   readonly precedent?: () => Precedent;
+  /** A build is given up once this many more runs lack a verdict than have one. Default 4. */
+  readonly doubtsMax?: number | undefined;
   /** What it means if only the own build has the failure. Default `regression`. */
   readonly change?: 'regression' | 'fixed';
 }
@@ -44,18 +46,16 @@ const LIKELIHOOD_RATIO_MIN = 30;
 const lowestPercents = { usual: 20, listed: 40 };
 /** A failure that needs more runs than this is rare, and gets more of them at once. */
 const RARE_RUNS = 9;
-/** A build is given up once this many more of its runs lack a verdict than have one. */
-const DOUBTS_MAX = 4;
 
 export async function compareBuilds(question: Question): Promise<Compared> {
-  const { again, goesOn, precedent, change } = question;
+  const { again, goesOn, precedent, change, doubtsMax = 4 } = question;
   const tallies = { own: noRuns, other: noRuns };
   const tries = { own: 0, other: 0 };
   const run = async (role: Role): Promise<void> => {
     const recurrence = await again(role, tries[role]++);
     tallies[role] = withRun(tallies[role], recurrence);
   };
-  const isMute = (role: Role): boolean => tries[role] >= 2 * tallies[role].runs + DOUBTS_MAX;
+  const isMute = (role: Role): boolean => tries[role] >= 2 * tallies[role].runs + doubtsMax;
   for (;;) {
     const outcome = outcomeOf(tallies, precedent?.(), change);
     if (outcome || isMute('own') || isMute('other') || !(await goesOn(tallies)))

@@ -80,6 +80,7 @@ describe.each([
     ['x', `${'.'.repeat(3)}x${'.'.repeat(30)}`, 'regression', 'fail'],
     [`x${'.'.repeat(200)}`, '.', 'untried', 'unknown'],
     ['x', '?', 'untried', 'unknown'],
+    ['x', '?'.repeat(8).padEnd(20, 'x'), 'both', 'ok'],
     ['x.', '........x'.padEnd(20, '.'), 'regression', 'fail'],
     ['x.x.x.'.padEnd(30, '?'), '...x'.padEnd(20, '.'), 'untried', 'unknown'],
   ])(

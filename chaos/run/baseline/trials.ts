@@ -64,6 +64,8 @@ interface Suspect {
 const runLimits = { plan: 100, test: 60, optional: 12 };
 /** A plan that has passed this often is too rare to take the time of tests that are running. */
 const RARE_RUNS_MIN = 5;
+/** A trial that the verdict needs has more patience with runs that have no verdict. */
+const DOUBTS_MAX = 12;
 const untried: Compared = { outcome: undefined, own: noRuns, other: noRuns };
 
 export class Trials {
@@ -97,9 +99,7 @@ export class Trials {
 
   /** Whether a trial on which the verdict depends is still running. */
   get isOpen(): boolean {
-    return [...this.suspects.values()].some(
-      ({ isRunning, finder, failure }) => isRunning && finder === 'target' && !failure.isAccepted,
-    );
+    return [...this.suspects.values()].some((one) => one.isRunning && isDecisive(one));
   }
 
   /** Begins the trials that these results still need, the most severe first. */
@@ -166,16 +166,17 @@ export class Trials {
   }
 
   private async compare(suspect: Suspect): Promise<void> {
-    const { finder, finding, failure } = suspect;
+    const { finder, finding } = suspect;
     const change = finder === 'target' ? 'regression' : 'fixed';
     const precedent = (): Precedent => this.precedentOf(suspect);
     if (suspect.compared.outcome === undefined) {
       if (finder === 'target') suspect.issue = await this.issueOf(suspect);
+      const doubtsMax = isDecisive(suspect) ? DOUBTS_MAX : undefined;
       for (const question of this.questionsFor(suspect)) {
-        suspect.compared = await compareBuilds({ ...question, change, precedent });
+        suspect.compared = await compareBuilds({ ...question, change, precedent, doubtsMax });
         if (suspect.compared.outcome || hasRecurred(suspect.compared)) break;
       }
-      if (suspect.compared.outcome === 'only' && finder === 'target' && !failure.isAccepted)
+      if (suspect.compared.outcome === 'only' && isDecisive(suspect))
         this.options.onRegression(finding.title);
     }
     if (finder === 'baseline' && mayBeWorseOnOther(suspect.compared))
@@ -232,12 +233,11 @@ export class Trials {
 
   private goesOn(suspect: Suspect, { own, other }: Tallies, runsMax: number): boolean {
     const { timeLeft, signal, onProgress } = this.options;
-    const { finder, failure, finding, isReplaced } = suspect;
+    const { finder, finding, isReplaced } = suspect;
     onProgress(`run ${own.runs + 1} on both builds: ${finding.title}`);
     if (signal.aborted || isReplaced || this.hasTwin(suspect, 'only')) return false;
     if (finder === 'baseline' && other.failures > 0) return false;
-    if (finder === 'baseline' || failure.isAccepted)
-      return own.runs < runLimits.optional && timeLeft?.() !== 0;
+    if (!isDecisive(suspect)) return own.runs < runLimits.optional && timeLeft?.() !== 0;
     return timeLeft?.() !== undefined || own.runs < runsMax;
   }
 
@@ -284,6 +284,11 @@ export class Trials {
       ? { ...trial, reason: `the baseline's release has the race ${issue}` }
       : trial;
   }
+}
+
+/** Whether the verdict of the run depends on a trial. */
+function isDecisive({ finder, failure }: Suspect): boolean {
+  return finder === 'target' && !failure.isAccepted;
 }
 
 /** A crash is a failure of its own, even if another failure led to it. */
