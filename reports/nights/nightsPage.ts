@@ -7,7 +7,8 @@
 import { counted, truncate } from '../../src/base/helpers/words';
 import { causeTitle, redactCause } from '../write/findingText';
 import { environmentChanges, nightHeadline } from './headline';
-import { nightlyFindings, streakOf, type NightlyFinding } from './findings';
+import { excuseReasons } from '../result/excuses';
+import { excuseOf, nightlyFindings, streakOf, type NightlyFinding } from './findings';
 import {
   countOf,
   nightStateOf,
@@ -144,7 +145,12 @@ function nightBars({ states }: NightlyFinding): Markup {
   return html`<div class="strip" aria-hidden="true">${bars}</div>`;
 }
 
-function findingCard(nightly: Nights, finding: NightlyFinding, base: string): Markup {
+function findingCard(
+  nightly: Nights,
+  finding: NightlyFinding,
+  base: string,
+  isOnlyNew: boolean,
+): Markup {
   const { target, title, parts, tracks, symptoms, state } = finding;
   const cause = finding.cause && redactCause(finding.cause);
   const { reason = '' } = tracks[0]!.property;
@@ -155,7 +161,14 @@ function findingCard(nightly: Nights, finding: NightlyFinding, base: string): Ma
     return html`<a href="${detailsHref(base, track)}">${text}</a> `;
   });
   const [part = ''] = parts.length === 1 ? parts : [];
-  const subtitle = [target, part, describeFrequency(nightly, finding)].filter(Boolean).join(' · ');
+  const excuse = excuseOf(finding, isOnlyNew);
+  const facts = [
+    target,
+    part,
+    describeFrequency(nightly, finding),
+    excuse && excuseReasons[excuse],
+  ];
+  const subtitle = facts.filter(Boolean).join(' · ');
   const line = reason.replaceAll(/\s+/g, ' ').trim();
   const details =
     cause === undefined
@@ -177,8 +190,7 @@ function folded(title: string, count: Content, content: Content, look = 'open'):
   return collapsible([title, ' ', tag('span.muted', count)], content, { class: look });
 }
 
-function findingList(nightly: Nights, state: NightState, title: string, base: string): Content {
-  const cards = nightlyFindings(nightly, state).map((one) => findingCard(nightly, one, base));
+function findingList(cards: readonly Markup[], state: NightState, title: string): Content {
   if (cards.length === 0) return undefined;
   const list = tag(`ul.findings.${state}`, cards);
   const isOpen = state === 'new' || state === 'broken';
@@ -221,6 +233,10 @@ export function writeNightsPage(
   const fixed = all.targets.flatMap((one) =>
     one.fixed.map(({ title }) => `${title} (${one.target})`),
   );
+  const listOf = (state: NightState, title: string): Content => {
+    const cards = nightlyFindings(all, state).map((one) => findingCard(all, one, base, isOnlyNew));
+    return findingList(cards, state, title);
+  };
   const body = [
     tag(`header.morning.${tone}`, [
       tag('p.date', formatWeekday(newest.startedAt)),
@@ -229,11 +245,11 @@ export function writeNightsPage(
     ]),
     nightGrid(all, base),
     changes.length > 0 && section('Changed since the night before', changes, { class: 'open' }),
-    findingList(all, 'new', 'New', base),
+    listOf('new', 'New'),
     fixed.length > 0 && section('Fixed', tags('p', fixed), { class: 'open' }),
-    findingList(all, 'broken', 'Still failing', base),
-    findingList(all, 'unknown', 'Inconclusive', base),
-    findingList(all, 'known', 'Known failures', base),
+    listOf('broken', 'Still failing'),
+    listOf('unknown', 'Inconclusive'),
+    listOf('known', 'Known failures'),
     nightCharts(all),
     tablesOf(all, base),
     folded('All runs', runs.length, runTable(runs, base), 'open figures'),

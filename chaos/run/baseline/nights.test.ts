@@ -73,6 +73,11 @@ it('the message leads with the regression, its fault, the change and the work', 
   ]);
 });
 
+it('the page says why a finding does not fail its night', () => {
+  const [night] = threeNights(FLAGS, [deviation, 'both']);
+  expect(night!.page).toContain('only a deviation of the API');
+});
+
 it('the message names an old defect only once', () => {
   const nights = threeNights(FLAGS, [missed, 'both']);
   expect(nights.map(({ message }) => message.includes(missed.title))).toEqual([true, false, false]);
