@@ -105,7 +105,7 @@ describeWithEtcd('the record of etcd', () => {
     900_000,
   );
 
-  beyondSample(it).each(['calls after a restart', 'generated plan 1 '])(
+  beyondSample(it.each(['calls after a restart', 'generated plan 1 ']))(
     'shows in the part %s a member that does not serve after its restart',
     async (start) => {
       const silent = etcdWith('', '[ ! -d "$4/member" ] || exec sleep 600');
