@@ -43,7 +43,7 @@ export { contradictionLines, contradictionOf } from './result/contradictions';
 export { describeCompletion, describeInvocation } from './result/describe';
 // Scripts that load this module know the decision as `withKnown`.
 export { decide, decide as withKnown } from './verdict/decide';
-export { parseKnownFailures } from './verdict/known/knownFile';
+export { parseKnownFailures } from './verdict/known/knownFailures';
 export type { KnownFailure, MarkableReport } from './verdict/known/knownFailures';
 export { updateKnown } from './verdict/known/knownUpdate';
 export { adviceMessage, advicePage, adviceText } from './write/advice';

@@ -1,7 +1,7 @@
 /** Tests the names of single defects of etcd, and that older names of them keep working. */
 import { findingKinds, findingOf, type Finding, type FindingKind } from '../../models';
 import { decide } from './decide';
-import { parseKnownFailures } from './known/knownFile';
+import { parseKnownFailures } from './known/knownFailures';
 import type { RunReport } from '../result/runReport';
 import { causeMarkdown } from '../write/markdown';
 import { diagnose } from './diagnose';

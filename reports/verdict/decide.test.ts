@@ -4,7 +4,7 @@ import type { Trial } from '../result/changes';
 import { overallVerdict, type PropertyResult } from '../result/runReport';
 import { nextCommandLines } from '../write/nextCommands';
 import { decide } from './decide';
-import { parseKnownFailures } from './known/knownFile';
+import { parseKnownFailures } from './known/knownFailures';
 import { updateKnown } from './known/knownUpdate';
 import { legacyFailure, reportWith } from './testing';
 

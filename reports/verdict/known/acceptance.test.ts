@@ -8,7 +8,7 @@ import type { Trial } from '../../result/changes';
 import { describeTrial } from '../../result/changeText';
 import { legacyFailure, reportWith } from '../testing';
 import { decide } from '../decide';
-import { parseKnownFailures } from './knownFile';
+import { parseKnownFailures } from './knownFailures';
 import { updateKnown } from './knownUpdate';
 import { mergeRuns } from '../../write/mergeRuns';
 import { writeNights } from '../../nights/writeNights';

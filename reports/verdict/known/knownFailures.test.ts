@@ -2,7 +2,7 @@ import { crashFinding } from '../../../chaos/stage/checks/crash';
 import { findingKinds, findingOf, type Finding } from '../../../models';
 import { diagnose } from '../diagnose';
 import { decide } from '../decide';
-import { parseKnownFailures } from './knownFile';
+import { parseKnownFailures } from './knownFailures';
 import { namesOfEntry } from './knownNames';
 import { updateKnown } from './knownUpdate';
 import {

@@ -12,12 +12,18 @@ import { failuresOf, type DiagnosisInput } from '../failures';
 import { isRefuted, listedNamesOf } from '../../defects/listedDefects';
 import { acceptingNames, currentName, isEtcd } from '../../defects/upstream';
 import { storedSignature, type KnownFailure } from './knownLines';
+import { readKnownFile } from './knownFile';
 import { namesOfEntry } from './knownNames';
 import { checkNameOf, targetNameOf } from '../../result/checkNames';
 import type { Excuse } from '../../result/excuses';
 import type { PropertyResult, RunReport } from '../../result/runReport';
 
 export { KnownFailuresError, type KnownFailure } from './knownLines';
+
+/** Parses known.yaml. Throws a `KnownFailuresError` with the line number and the problem. */
+export function parseKnownFailures(text: string, file?: string): readonly KnownFailure[] {
+  return readKnownFile(text, file).entries;
+}
 
 export type MarkableReport = DiagnosisInput & Pick<RunReport, 'notes' | 'target' | 'baseline'>;
 

@@ -1,7 +1,6 @@
 /** Tests parsing of hand-written known.yaml files. */
-import { parseKnownFailures } from './knownFile';
+import { KnownFailuresError, parseKnownFailures } from './knownFailures';
 import { unmatchableNotes } from './knownNotes';
-import { KnownFailuresError } from './knownFailures';
 
 it.each(['', '\n', '# Nothing yet.\n', '---\n# Nothing yet.\n', '[]'])(
   'parseKnownFailures finds no entries in: %j',

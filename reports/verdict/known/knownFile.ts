@@ -28,12 +28,7 @@ const NUMBER_SIGN = '\uff03';
 
 type Reject = (node: unknown, message: string) => never;
 
-/** Parses known.yaml. Throws a `KnownFailuresError` with the line number and the problem. */
-export function parseKnownFailures(text: string, file?: string): readonly KnownFailure[] {
-  return readKnownFile(text, file).entries;
-}
-
-/** With the name of the `file`, each entry says where it stands. */
+/** Parses known.yaml. With the name of the `file`, each entry says where it stands. */
 export function readKnownFile(
   text: string,
   file?: string,

@@ -13,8 +13,8 @@ import { diagnose } from '../diagnose';
 import { isListedFor } from '../../defects/listedDefects';
 import { releasesOf } from '../../defects/upstream';
 import { upstreamIssues } from '../../defects/upstreamIssues';
-import type { MarkableReport, KnownFailure } from './knownFailures';
-import { parseKnownFailures, readKnownFile } from './knownFile';
+import { parseKnownFailures, type MarkableReport, type KnownFailure } from './knownFailures';
+import { readKnownFile } from './knownFile';
 import { knownLine, expiryDateFrom } from './knownLines';
 import { namesOfEntry } from './knownNames';
 

@@ -1,6 +1,6 @@
 import { findingKinds, findingOf, type FindingDetails } from '../../../models';
 import { failed } from '../../result/checkResults';
-import { parseKnownFailures } from './knownFile';
+import { parseKnownFailures } from './knownFailures';
 import { updateKnown } from './knownUpdate';
 import type { StoredRun } from '../../result/storedRuns';
 import { acceptedPlans, nameOfPlan, withoutFixed } from './storedPlans';

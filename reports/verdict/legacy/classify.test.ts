@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 
 import { decide } from '../decide';
-import { parseKnownFailures } from '../known/knownFile';
+import { parseKnownFailures } from '../known/knownFailures';
 import type { PropertyResult } from '../../result/runReport';
 import { sampleContradiction, sampleReport } from '../../result/testing';
 import { defects, type Defect } from './defects';
