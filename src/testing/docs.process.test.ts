@@ -87,7 +87,7 @@ describe('configuration examples are valid', () => {
 
   test('known.yaml can be read', () => {
     const [example] = codeBlocks(readPage('docs/ci/what-changed.md'), 'yaml');
-    expect(parseKnownFailures(example!)).toHaveLength(2);
+    expect(parseKnownFailures(example!)).toHaveLength(3);
   });
 });
 
