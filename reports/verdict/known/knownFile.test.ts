@@ -80,3 +80,10 @@ it.each([
   );
   expect(unmatchableNotes(entries)).toHaveLength(count);
 });
+
+it('parseKnownFailures reads a number as an issue in a name, but not in a checksum', () => {
+  const text = '- { finding: a, reason: b, until: 2027-03-31, also: [22209], facts: [22209] }';
+  expect(parseKnownFailures(text)).toMatchObject([
+    { also: ['etcd-io/etcd#22209'], facts: ['22209'] },
+  ]);
+});

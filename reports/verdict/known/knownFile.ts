@@ -116,7 +116,8 @@ function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Rej
     if (name === 'also' || name === 'facts') {
       const items = isSeq(value) ? value.items.map(resolved) : [undefined];
       if (!items.every(isScalar)) reject(key, `${name} must be a list, such as [a, b]`);
-      entry[name] = items.map((item) => canonicalName(String(item).trim()));
+      const texts = items.map((item) => String(item).trim());
+      entry[name] = name === 'also' ? texts.map(canonicalName) : texts;
       continue;
     }
     if (value !== null && !isScalar(value)) reject(key, `${name} must be a single value`);
