@@ -101,6 +101,8 @@ export interface Crash {
   readonly caller?: string;
   /** Where earlier releases located the panic, if that was elsewhere: in a logger, say. */
   readonly formerPlace?: string;
+  /** The signatures that earlier releases gave this panic, if they gave it others. */
+  readonly formerSignatures?: readonly string[];
   /** What happened when the process was started again, if that was tried. */
   readonly afterRestart?: 'serves' | 'crashes' | 'hangs';
 }

@@ -18,7 +18,7 @@ const ownInResults = pathsTo(
   'id promise verdict symptomOf shows evidence kind signature aliases names category traits effect',
   'trigger scenario point place plan outcome role member process exit function line afterRestart',
   'neededFaults breaks facts excuse.reason',
-  'reasonPatterns level formerSignature differsFrom caller formerPlace marks explainedBy partOf',
+  'reasonPatterns level formerSignatures? differsFrom caller formerPlace marks explainedBy partOf',
   // The titles of counterexamples and of changed responses are missing, as they quote the store.
   '^title plainTitle (?:properties|findings?|trial|replays|series).title',
   // These identify the run and its target, by which known.yaml and the nightly report match.

@@ -222,7 +222,7 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     const exit = this.unexpectedExits()[0];
     if (!exit) return;
     const status = exit.signal === null ? `exit code ${exit.exitCode}` : exit.signal;
-    const reason = whyExited(exit.logTail);
+    const reason = whyExited(exit.logTail, exit.panic);
     const message = `${exit.member} exited during startup (${status})${reason && `: ${reason}`}`;
     throw new TargetError('notReady', message);
   }

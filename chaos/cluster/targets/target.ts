@@ -10,6 +10,7 @@ import type { EtcdClientOptions } from '../../../src/etcd/client';
 import type { MemberInfo, NamedPorts } from './addresses';
 import type { UnsyncedLog } from '../../../src/base/disk/crashState';
 import type { FileCallHandler, MessageHandler } from './intercepted';
+import type { Panic } from './logs/exitReason';
 import type { Transcript } from '../transcript';
 
 /**
@@ -137,6 +138,8 @@ export interface UnexpectedExit {
   readonly signal: string | null;
   /** The last lines of the process's log. Their secrets are not masked. */
   readonly logTail: string;
+  /** What the whole log says of a panic, whose stack may not fit `logTail`. Default: what fits. */
+  readonly panic?: Panic | undefined;
   /**
    * Set if the process has not exited, but logged a panic, a data race or a sanitizer's report.
    * `atMs` is on the clock of `performance`. Only a panic leaves the process damaged.

@@ -13,7 +13,7 @@ import { hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause, pollUntil } from '../../time/wait';
 import type { FeatureName } from '../draw/features';
 import type { Request, RequestStep } from '../format/plan';
-import { CaseFailure, crashIn, failureOfCrash, type Failure } from './failure';
+import { CaseFailure, failureOfCrash, type Failure } from './failure';
 import type { Reply } from './reply';
 import type { Send, Sender } from './sender';
 import type { WireAudit } from './wireAudit';
@@ -82,7 +82,7 @@ export class Execution {
     const exit = this.cluster.unexpectedExits().find((one) => !this.passed.has(one));
     if (exit === undefined) return this.assertNoPanic();
     if (hasLostPort(exit)) throw new Undecided(`another process took a port of ${exit.member}`);
-    throw new CaseFailure(failureOfCrash(crashIn(this.cluster, exit)));
+    throw new CaseFailure(failureOfCrash(crashOf(exit)));
   }
 
   /** Starts a member that may refuse to run, even before its start has been acknowledged. */

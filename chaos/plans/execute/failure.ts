@@ -1,12 +1,10 @@
 /** What can go wrong in a case. */
 import { findingKinds, type Crash, type FindingKind } from '../../../models';
 import type { Check } from '../../../models/check';
-import { crashOf, crashSignature, describeCrash } from '../../stage/checks/crash';
+import { crashSignature, describeCrash } from '../../stage/checks/crash';
 import type { Correct } from '../../stage/script/correct';
 import type { ProvenFinding } from '../../stage';
-import type { RunningCluster, UnexpectedExit } from '../../cluster/targets/target';
 import type { Panic } from '../../cluster/targets/logs/exitReason';
-import { unmaskedTail } from '../../cluster/targets/logs/logFiles';
 import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
 import type { Symptom } from '../format/symptoms';
@@ -53,12 +51,6 @@ export interface Failure {
 
 export function isAboutPermissions({ kind }: Failure): boolean {
   return kind === kinds.unauthorized || kind === kinds.denied;
-}
-
-/** Reads a crash from the member's log file, since the tail in `exit` may miss the panic. */
-export function crashIn(cluster: RunningCluster, exit: UnexpectedExit): Crash {
-  const log = cluster.log(exit.member);
-  return crashOf(exit, log && unmaskedTail(log));
 }
 
 export function failureOfCrash(crash: Crash): Failure {

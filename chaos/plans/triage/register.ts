@@ -2,6 +2,7 @@
 import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../../models';
+import { formerNamesOf } from '../../../reports/verdict/known/knownFailures';
 import { listedNamesOf } from '../../../reports/defects/listedDefects';
 import type { Precedent } from './compareBuilds';
 import type { Plan } from '../format/plan';
@@ -168,11 +169,12 @@ export class Register {
   /** Records a panic that known.yaml accepts only by a name, and returns whether it is one. */
   addIfAccepted(result: Result, source: Source): boolean {
     if (!result.failure.crash?.isPanic) return false;
-    const { signature, formerSignature = signature } = this.findingOf(result);
+    const finding = this.findingOf(result);
     const isAccepted = (name: string): boolean =>
       this.options.earlier?.accepted?.includes(name) === true &&
       !this.stored.some(({ names }) => names.includes(name));
-    if (![signature, formerSignature, ...this.listedNamesOf(result)].some(isAccepted)) return false;
+    const names = [finding.signature, ...formerNamesOf(finding), ...this.listedNamesOf(result)];
+    if (!names.some(isAccepted)) return false;
     this.add({ ...result, knownBy: 'name' }, source);
     return true;
   }
@@ -240,11 +242,8 @@ export class Register {
 
   private failsRun(defect: Defect): boolean {
     if (!isRegression(defect)) return false;
-    const { signature, formerSignature = signature } = {
-      ...this.findingOf(defect),
-      ...defect.names,
-    };
-    const names = [signature, formerSignature, ...this.listedNamesOf(defect)];
+    const finding = { ...this.findingOf(defect), ...defect.names };
+    const names = [finding.signature, ...formerNamesOf(finding), ...this.listedNamesOf(defect)];
     return !names.some((name) => this.options.earlier?.accepted?.includes(name));
   }
 

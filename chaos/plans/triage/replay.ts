@@ -36,7 +36,7 @@ export function hasFailed({ found, doubt }: Replayed): boolean | undefined {
 }
 
 export function isSought({ symptom, crash }: FailurePattern, failure: Failure): boolean {
-  if (symptom === failure.symptom) return true;
+  if ([failure.symptom, ...(failure.crash?.formerSignatures ?? [])].includes(symptom!)) return true;
   // The plan of an earlier release has another symptom for its panic, and no caller.
   const isOld = crash !== undefined && crash.caller === undefined;
   return isOld && failure.crash?.isPanic === true && isSameLocation(crash, failure.crash);

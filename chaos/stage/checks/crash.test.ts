@@ -1,4 +1,12 @@
 /** Tests the identity of a crash: what changes it, what does not, and what accepts it. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { ownNames } from '../../../reports/verdict/known/knownFailures';
+import { crashLogOf } from '../../cluster/targets/processes/memberProcess';
+import { failureOfCrash } from '../../plans/execute/failure';
+import { isSought } from '../../plans/triage/replay';
 import { crashFinding, crashOf, isSameLocation } from './crash';
 
 const findingIn = (logTail: string) =>
@@ -54,4 +62,44 @@ it("an old stored plan that names a logger's frame needs the same message", () =
   const { crash } = findingIn(byLogger('commit', 7));
   expect(isSameLocation({ function: logger[0], reason: 'panic: no entry' }, crash!)).toBe(true);
   expect(isSameLocation({ function: logger[0], reason: 'panic: other' }, crash!)).toBe(false);
+});
+
+describe('one crash has one signature', () => {
+  const frames = [
+    ['peers.update', 7],
+    ['server.apply', 9],
+  ] as const;
+  const recovery = [
+    ...Array.from({ length: 12 }, () => ['zap.log', 1] as const),
+    ['panic', 1] as const,
+  ];
+  const directory = mkdtempSync(join(tmpdir(), 'crucible-crash-'));
+  afterAll(() => rmSync(directory, { recursive: true }));
+  const findingInLog = (log: string) => {
+    writeFileSync(join(directory, 'log'), log);
+    const exit = { member: 'm1', exitCode: 2, signal: null, ...crashLogOf(join(directory, 'log')) };
+    return crashFinding(crashOf(exit), 'explore');
+  };
+
+  it.each(['[recovered]\n\tpanic: job failed', '[recovered, repanicked]'])(
+    'if a release raises it again, with the mark %j and a longer stack',
+    (mark) => {
+      const again = findingInLog(go(`bad URL ${mark}`, ...recovery, ...frames));
+      expect(again.signature).toBe(findingInLog(go('bad URL', ...frames)).signature);
+    },
+  );
+
+  it('if its line in the log is longer than an excerpt', () => {
+    const log = zap('commit', 7).replace('"msg"', `"more":"${'x'.repeat(500)}","msg"`);
+    expect(findingInLog(log).signature).toBe(findingIn(zap('commit', 7)).signature);
+  });
+
+  it('and keeps the names that known.yaml and the plans of 906cbd41 have for it', () => {
+    const finding = findingInLog(go('bad URL [recovered]', ...frames));
+    const former = 'crash:peers.update@752239b4-ddd03072';
+    expect(finding.signature).not.toBe(former);
+    expect(ownNames(finding)).toContain(former);
+    expect(isSought({ symptom: former }, failureOfCrash(finding.crash!))).toBe(true);
+    expect(isSameLocation({ digest: former.slice(-17, -9) }, finding.crash!)).toBe(true);
+  });
 });

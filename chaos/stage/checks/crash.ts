@@ -11,41 +11,64 @@ import {
 import { reasonPatternsOf } from '../../../reports/defects/upstream';
 import { withoutSecrets } from '../../../src/base/runtime/secrets';
 import type { RunningCluster, UnexpectedExit } from '../../cluster/targets/target';
-import { lastLine, panicOf, SURVIVAL } from '../../cluster/targets/logs/exitReason';
+import {
+  lastLine,
+  panicOf,
+  SURVIVAL,
+  type Panic as LoggedPanic,
+} from '../../cluster/targets/logs/exitReason';
 
 /** Returns the unexpected exits of a cluster, followed by the panics that members survived. */
 export function crashesIn(cluster: RunningCluster): readonly UnexpectedExit[] {
   return [...cluster.unexpectedExits(), ...(cluster.survivedPanics?.() ?? [])];
 }
 
-/** Parses a crash from a member's log. Pass the full `log` if its tail may miss the panic. */
-export function crashOf(exit: UnexpectedExit, log = exit.logTail): Crash {
-  const { member, exitCode, signal, survived } = exit;
-  // The log of a process that is still running may have later panics.
-  const panic = panicOf(survived ? exit.logTail : log);
-  const reason = panic.reason ?? lastLine(log);
+/** Go marks a panic that was recovered and raised again, as etcd does with many since 3.6. */
+const RECOVERED = / \[recovered[^\]]*\]$/;
+
+export function crashOf(exit: UnexpectedExit): Crash {
+  const { member, exitCode, signal, survived, logTail, panic = panicOf(logTail) } = exit;
   const exitInfo = survived
     ? ({ process: member, exit: 'no exit', hasSurvived: true } as const)
     : { process: member, exit: signal ?? `exit code ${exitCode}` };
-  return { ...exitInfo, ...(reason !== '' && { reason }), ...panic, isPanic: 'reason' in panic };
+  const crashWith = (own: LoggedPanic): Crash => {
+    const reason = own.reason ?? lastLine(logTail);
+    return { ...exitInfo, ...(reason !== '' && { reason }), ...own, isPanic: 'reason' in own };
+  };
+  const crash = crashWith(panic);
+  // Earlier releases kept Go's mark in the digest, and most tests read only the tail of the log.
+  const formerSignatures = [
+    ...new Set([crash, crashWith(panicOf(logTail))].map(markedSignatureOf)),
+  ];
+  const others = formerSignatures.filter((one) => one !== crashSignature(crash, ''));
+  return crash.isPanic && others.length > 0 ? { ...crash, formerSignatures: others } : crash;
 }
 
 /**
  * Returns the identity of a crash: its message without numbers and quoted values, and its first two
  * frames without their lines. A crash without a panic has only `context` and its exit status.
  */
-export function crashSignature(crash: Crash, context: string): string {
+export function crashSignature(crash: Crash, context: string, digest = digestOf(crash)): string {
   const { function: name, caller, line, isPanic, exit } = crash;
   if (line === undefined && !isPanic) return `crash:${context}:${exit.replaceAll(' ', '-')}`;
   const place = name === undefined ? line?.replace(/:\d+$/, '') : withoutClosure(name);
-  const digest = digestOf(crash) + (caller ? `-${checksumOf(withoutClosure(caller))}` : '');
-  return `crash:${[place, digest].filter(Boolean).join('@')}`;
+  const ofCaller = caller ? `-${checksumOf(withoutClosure(caller))}` : '';
+  return `crash:${[place, digest + ofCaller].filter(Boolean).join('@')}`;
+}
+
+function markedSignatureOf(crash: Crash): string {
+  return crashSignature(crash, '', markedDigestOf(crash));
+}
+
+/** Returns a signature without its caller, which a patch or a release may change for one crash. */
+export function withoutCaller(signature: string): string {
+  return signature.replace(/(?<=[@:][\da-f]{8})-[\da-f]{8}$/, '');
 }
 
 /** Earlier releases named a crash by its line, which a patch moves and many panics share. */
 export function formerSignatureOf(crash: Crash): string | undefined {
   const { function: name, line, formerPlace } = crash;
-  const place = formerPlace ?? [name, line ?? digestOf(crash)].filter(Boolean).join('@');
+  const place = formerPlace ?? [name, line ?? markedDigestOf(crash)].filter(Boolean).join('@');
   return line === undefined && !crash.isPanic ? undefined : `crash:${place}`;
 }
 
@@ -113,13 +136,16 @@ export function isSameLocation(stored: Panic, crash: Crash): boolean {
   const names = [crash.function, crash.formerPlace?.split('@').at(-2)];
   const hasName = (name: string | undefined): boolean =>
     name !== undefined && withoutClosure(name) === withoutClosure(stored.function!);
-  return (
-    digestOf(stored) === digestOf(crash) && (stored.function === undefined || names.some(hasName))
-  );
+  const hasMessage = [digestOf(crash), markedDigestOf(crash)].includes(digestOf(stored));
+  return hasMessage && (stored.function === undefined || names.some(hasName));
 }
 
 /** Returns a checksum of a panic message without its numbers and quoted values. */
-function digestOf({ reason = '', digest }: Panic): string {
+function digestOf(panic: Panic): string {
+  return markedDigestOf({ ...panic, reason: panic.reason?.replace(RECOVERED, '') ?? '' });
+}
+
+function markedDigestOf({ reason = '', digest }: Panic): string {
   const message = reason.replaceAll(/"(?:[^"\\]|\\.)*"|\b(?:0x)?[\da-f]*\d[\da-f]*\b/g, '#');
   return digest ?? checksumOf(message);
 }

@@ -30,8 +30,7 @@ import {
 } from '../../stage';
 import { hangInScript } from '../../stage/hangs';
 import type { UnexpectedExit } from '../../cluster/targets/target';
-import { crashExcerpt, hasLostPort, panicOf } from '../../cluster/targets/logs/exitReason';
-import { unmaskedTail } from '../../cluster/targets/logs/logFiles';
+import { crashExcerpt, hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause } from '../../time/wait';
 import { checkOf, signatureOf, type Situation } from './situation';
 
@@ -73,8 +72,7 @@ export async function runSituation(
     return options.makeCluster(dir, { upgraded, ...cluster });
   };
   const keys = hasTag(situation, 'kubernetes') ? 'kubernetes' : 'all';
-  const logs = new Map<UnexpectedExit, string>();
-  const run = await runTest(withPostChecks(situation, logs), {
+  const run = await runTest(withPostChecks(situation), {
     ...options,
     seed,
     makeCluster,
@@ -97,7 +95,7 @@ export async function runSituation(
       ? { ...violation(failure.actual, failure.expected), doubt: failure.doubt }
       : judgement,
     failures: failure?.findings ?? violations.map((one) => failureOf(situation, stage!, one)),
-    crashes: crashes.map((exit) => crashIn(situation, stage!, exit, logs.get(exit))),
+    crashes: crashes.map((exit) => crashIn(situation, stage!, exit)),
     failedToStart: stage === undefined && stop?.verdict === 'unknown',
     isInterrupted,
     seconds: (performance.now() - startMs) / 1_000,
@@ -124,7 +122,7 @@ function pickUpgradedCount(random: Random, memberCount = 3): number {
 }
 
 /** Wraps a test with follow-up checks (e.g. for a hang) that run before the cluster stops. */
-function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>): Situation {
+function withPostChecks(situation: Situation): Situation {
   const run: Situation['run'] = async (stage, context) => {
     try {
       let judgement = await situation.run(stage, context);
@@ -151,8 +149,6 @@ function withPostChecks(situation: Situation, logs: Map<UnexpectedExit, string>)
       const cause = (await hangInScript(stage)) ?? (await stage.restartCheck?.firstFailure());
       if (cause === undefined) throw error;
       return cause;
-    } finally {
-      for (const exit of stage.unexpectedExits) logs.set(exit, logOf(stage, exit));
     }
   };
   return { ...situation, run };
@@ -171,14 +167,6 @@ function worseInHistory(
     return undefined;
   const step = ({ id }: Operation): boolean => id === (culprit as Operation).id;
   return violation(message, 'a linearizable history', { kind, step, proof, isShared: true });
-}
-
-/** Returns a crashed member's log, preferring the tail at its exit: later panics may follow. */
-function logOf({ cluster }: Stage, { member, logTail, isCompanion }: UnexpectedExit): string {
-  if (panicOf(logTail).line !== undefined || isCompanion) return logTail;
-  const file = cluster.log(member);
-  const log = file === undefined ? '' : unmaskedTail(file);
-  return panicOf(log).reason === undefined ? logTail : log;
 }
 
 function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): SituationFailure {
@@ -207,17 +195,12 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Si
   return { finding, lines, script, lacksResponse: typeof mark === 'object' && !hasResponse(mark) };
 }
 
-function crashIn(
-  { name, trigger }: Situation,
-  stage: Stage,
-  exit: UnexpectedExit,
-  log = exit.logTail,
-): ProvenFinding {
-  const crash = crashOf(exit, log);
+function crashIn({ name, trigger }: Situation, stage: Stage, exit: UnexpectedExit): ProvenFinding {
+  const crash = crashOf(exit);
   const finding = crashFinding(crash, name, {
     trigger,
     ...stage.describeObserved(),
   });
-  const lines = [...stage.trace(), `the log of ${exit.member}:`, ...crashExcerpt(log)];
+  const lines = [...stage.trace(), `the log of ${exit.member}:`, ...crashExcerpt(exit.logTail)];
   return { finding, lines, script: scriptOf(stage.cluster.transcript, observedCrash(crash)) };
 }

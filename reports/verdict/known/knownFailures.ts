@@ -61,8 +61,16 @@ export function namesOf({
 }
 
 export function ownNames(finding: Finding): readonly string[] {
-  const { signature, formerSignature = [], aliases = [] } = finding;
-  return [storedSignature(signature), ...aliases.map(currentName)].concat(formerSignature);
+  const { signature, aliases = [] } = finding;
+  return [storedSignature(signature), ...aliases.map(currentName), ...formerNamesOf(finding)];
+}
+
+/** Returns the signatures that earlier releases gave a finding. */
+export function formerNamesOf({
+  formerSignature,
+  crash,
+}: Partial<Finding> = {}): readonly string[] {
+  return [formerSignature ?? [], crash?.formerSignatures ?? []].flat();
 }
 
 /** Which operation the model blames for a torn transaction depends on timing. */
@@ -138,7 +146,9 @@ export function withoutFormer(
   names: readonly string[],
   results: readonly PropertyResult[],
 ): readonly string[] {
-  return names.filter((name) => !results.some(({ finding }) => finding?.formerSignature === name));
+  return names.filter(
+    (name) => !results.some(({ finding }) => formerNamesOf(finding).includes(name)),
+  );
 }
 
 /** Returns the names of the defect behind each failure. */

@@ -7,11 +7,11 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 
-import { endOfLog } from '../processes/memberProcess';
+import { crashLogOf } from '../processes/memberProcess';
 import type { FileContents } from '../memberSetup';
 import { MemberUnit, STOP_LIMIT_MS } from '../memberUnit';
 import type { MemberState } from '../target';
-import { waitFor, withTimeout } from '../../../time/wait';
+import { pollUntil, waitFor, withTimeout } from '../../../time/wait';
 import { tryReadFile } from '../../../../src/base/runtime/systemFiles';
 import { EngineMemory } from './engineMemory';
 import { shadowedVariables } from './images';
@@ -41,6 +41,7 @@ export interface MemberContainerOptions {
 
 /** Timeout of one engine call. Creating a container can take seconds on a busy machine. */
 const CALL_LIMIT_MS = 60_000;
+const LAST_OUTPUT_MS = 250;
 
 export class MemberContainer extends MemberUnit {
   /** The member's pid on this machine; undefined if the engine runs on another machine. */
@@ -50,6 +51,7 @@ export class MemberContainer extends MemberUnit {
   command: readonly string[];
   private container: EngineContainer | undefined;
   private isClosed = false;
+  private output: Readable | undefined;
   private readonly log: number;
   private readonly logSupervision: Disposable;
 
@@ -186,7 +188,7 @@ export class MemberContainer extends MemberUnit {
 
   private async attach(container: EngineContainer): Promise<void> {
     const output: Readable = await this.runtime.client.container.attach(container);
-    output.on('error', () => undefined);
+    this.output = output.on('error', () => undefined);
     output.on('data', (chunk: Buffer | string) => {
       if (this.isClosed) return;
       writeSync(this.log, typeof chunk === 'string' ? Buffer.from(chunk) : chunk);
@@ -197,7 +199,12 @@ export class MemberContainer extends MemberUnit {
   private watch(container: EngineContainer): void {
     const ended = container.wait({ condition: 'not-running' }) as Promise<{ StatusCode: number }>;
     ended.then(
-      ({ StatusCode }) => this.onExit(StatusCode),
+      async ({ StatusCode }) => {
+        // The engine may report an exit before it has passed on the panic.
+        const isLogged = (): boolean => this.exitIsExpected || !this.output?.readable;
+        await pollUntil(isLogged, { limitMs: LAST_OUTPUT_MS });
+        this.onExit(StatusCode);
+      },
       // The container was removed, or the engine went away: the next call reports that.
       () => this.onExit(undefined),
     );
@@ -210,8 +217,8 @@ export class MemberContainer extends MemberUnit {
     if (this.exitIsExpected) return;
     const signal = signalOf(status);
     const exitCode = signal === null ? (status ?? null) : null;
-    const logTail = endOfLog(this.options.logFile);
-    this.unexpectedExits.push({ member: this.name, exitCode, signal, logTail });
+    const log = crashLogOf(this.options.logFile);
+    this.unexpectedExits.push({ member: this.name, exitCode, signal, ...log });
   }
 
   private assertState(action: string, ...states: readonly MemberState[]): void {

@@ -85,8 +85,8 @@ export function panicOf(log: string): Panic {
   return { reason: shortened(reason, CHARACTERS_MAX), ...location };
 }
 
-export function exitReason(log: string): string | undefined {
-  const { reason, function: location } = panicOf(log);
+export function exitReason(log: string, panic = panicOf(log)): string | undefined {
+  const { reason, function: location } = panic;
   if (reason === undefined) return undefined;
   return `${withoutSecrets(reason)}${location === undefined ? '' : `, in ${location}`}`;
 }
@@ -105,8 +105,8 @@ export function lastLine(log: string): string {
 }
 
 /** Returns the panic in a log, or else its last line. */
-export function whyExited(log: string): string {
-  return exitReason(log) ?? withoutSecrets(lastLine(log));
+export function whyExited(log: string, panic?: Panic): string {
+  return exitReason(log, panic) ?? withoutSecrets(lastLine(log));
 }
 
 /** Returns a readable excerpt of a log: the lines around the panic, or else its end. */
@@ -134,8 +134,8 @@ export function crashExcerpt(log: string): readonly string[] {
 
 /** Describes an exit: `m1 crashed (exit code 2): panic: it broke`. */
 export function describeExit(exit: UnexpectedExit): string {
-  const { member, exitCode, signal, logTail, survived } = exit;
-  const reason = whyExited(logTail);
+  const { member, exitCode, signal, logTail, panic, survived } = exit;
+  const reason = whyExited(logTail, panic);
   const event = survived ? SURVIVAL : `crashed (${signal ?? `exit code ${exitCode}`})`;
   return `${member} ${event}${reason === '' ? '' : `: ${reason}`}`;
 }

@@ -6,7 +6,7 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 
 import { MIB } from '../../../../src/base/helpers/sizes';
 import type { UnexpectedExit } from '../target';
-import { isSurvivedPanic, isToolReport, lastLines } from './exitReason';
+import { isSurvivedPanic, isToolReport, lastLines, panicOf } from './exitReason';
 
 /** A report gets this long to be written in full, and its process to exit. */
 export const SETTLE_MS = 100;
@@ -76,8 +76,9 @@ export class SurvivedPanics {
     if (this.hasPanicked) return;
     this.hasPanicked = !isToolReport(headline);
     const survived = { atMs: this.seenMs!, isDamaged: this.hasPanicked };
-    const logTail = lastLines(lines.join('\n'), EXCERPT_LINES);
-    this.all.push({ member: this.member, exitCode: null, signal: null, logTail, survived });
+    const log = lines.join('\n');
+    const report = { logTail: lastLines(log, EXCERPT_LINES), panic: panicOf(log) };
+    this.all.push({ member: this.member, exitCode: null, signal: null, ...report, survived });
   }
 
   private size(): number {

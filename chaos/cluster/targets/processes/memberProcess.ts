@@ -14,9 +14,9 @@ import type { Duplex } from 'node:stream';
 
 import { withoutSecrets } from '../../../../src/base/runtime/secrets';
 import type { Action, Program } from '../../transcript';
-import { MachineLimit, TargetError } from '../target';
+import { MachineLimit, TargetError, type UnexpectedExit } from '../target';
 import { waitUntil } from '../../../time/wait';
-import { lastLines } from '../logs/exitReason';
+import { lastLines, panicOf } from '../logs/exitReason';
 import { gateEnvironment, type FileGate } from '../fileCalls/fileGate';
 import { tryLaunch, type Launched } from './launcher';
 import { superviseLog, unmaskedTail } from '../logs/logFiles';
@@ -268,7 +268,12 @@ export class MemberProcess extends MemberUnit {
     this.state = 'down';
     if (this.exitIsExpected) return;
     const { exitCode, signalCode: signal } = child;
-    this.unexpectedExits.push({ member: this.name, exitCode, signal, logTail: this.logTail() });
+    this.unexpectedExits.push({
+      member: this.name,
+      exitCode,
+      signal,
+      ...crashLogOf(this.options.logFile),
+    });
   }
 
   /**
@@ -302,6 +307,12 @@ export function isStopped(pid: number, thread?: string): boolean | undefined {
 /** Returns the end of a log, or the lines around a panic further up. It is not masked. */
 export function endOfLog(file: string): string {
   return lastLines(unmaskedTail(file));
+}
+
+/** Reads the log of a process that has just exited, since a later start may add another panic. */
+export function crashLogOf(file: string): Pick<UnexpectedExit, 'logTail' | 'panic'> {
+  const log = unmaskedTail(file);
+  return { logTail: lastLines(log), panic: panicOf(log) };
 }
 
 /** The last `bytesMax` bytes of a file, in whole lines and masked; empty when it is missing. */

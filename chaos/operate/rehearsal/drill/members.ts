@@ -157,7 +157,11 @@ export class RestoredMembers {
     const filtered = new Map<UnexpectedExit, UnexpectedExit>();
     const filter = (exit: UnexpectedExit): UnexpectedExit => {
       if (!filtered.has(exit))
-        filtered.set(exit, { ...exit, logTail: publicReason(exit.logTail, etcd.command) });
+        filtered.set(exit, {
+          ...exit,
+          logTail: publicReason(exit.logTail, etcd.command),
+          panic: undefined,
+        });
       return filtered.get(exit)!;
     };
     return withOverrides(running, {
