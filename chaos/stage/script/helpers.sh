@@ -88,10 +88,11 @@ request() {
 }
 send() { show "$*"; response=$(request "$@"); show "  -> $response"; }
 
-# must MEMBER ARGUMENT...: sends a request that the later steps depend on.
+# must MEMBER ARGUMENT...: sends a request that the later steps depend on. The caller may set
+# `enough` to another condition on its response.
 must() {
   local end=$((SECONDS + 20))
-  until send "$@"; is_served; do
+  until send "$@"; ${enough:-is_served}; do
     [[ $SECONDS -lt $end && $response =~ unhealthy\ cluster|in\ sync\ with|not\ capable ]] ||
       give_up 'a request that prepares the defect has failed'
     sleep 1
@@ -205,7 +206,13 @@ is_rejected() {
   is_store_error && [[ ! $response =~ $undecided ]] || return
   for text; do has_error "$text" && return; done
 }
-is_answer() { is_served || is_rejected ''; }
+# is_answer: the store has served the request, or has rejected it for a fault of the request itself.
+is_answer() {
+  local codes='"(grpc_)?code": ?(2|3|6|7|9|11|12),' undecided='timed out|context |is old'
+  undecided+='|server: (no|not) leader|leader change|auth token|capable|stopped|many requests'
+  undecided+='|unhealthy|in sync with|for learner|Not Implemented|unknown (method|service)'
+  is_served || { { is_store_error || [[ $response =~ $codes ]]; } && [[ ! $response =~ $undecided ]]; }
+}
 is_understood() { is_served || is_store_error || has_error 'no response'; }
 
 # matches RESPONSE...: the response equals these, except in ids and terms.
@@ -285,7 +292,7 @@ clean_up() {
 
 shopt -s nullglob
 tested=$BINARY
-BINARY=${1:-$BINARY} token='' seconds='' response='' was_ready='' doubts='' missing=''
+BINARY=${1:-$BINARY} token='' seconds='' enough='' response='' was_ready='' doubts='' missing=''
 unset is_defect is_correct
 [[ $BINARY = [^/]*/* ]] && BINARY=$PWD/$BINARY
 for name in $NEEDS; do [ "${!name+set}" ] || missing+=" $name"; done

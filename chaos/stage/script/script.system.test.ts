@@ -241,6 +241,16 @@ it('writes no script without evidence, or after a fault that a script cannot inj
   expect(setup?.commandLine).toContain('--data-dir DIR');
 });
 
+it('lets a store reject the last write before a crash, but no earlier one', async () => {
+  await using stage = await open('reference');
+  for (const key of ['a', 'b']) await stage.done(stage.client.put({ key, value: '1' }));
+  const { text } = scriptOf(stage.cluster.transcript, { logText: '' });
+  expect(text!.match(/\S* ?must m1 \S*put/g)).toEqual([
+    ' must m1 put',
+    'enough=is_answer must m1 put',
+  ]);
+});
+
 describe('a script with other steps', () => {
   let text = '';
   beforeAll(async () => {
@@ -257,6 +267,22 @@ describe('a script with other steps', () => {
   it('does not take a member that never served for the crash', () => {
     const steps = `request() { echo 'no response'; }; start m1 . echo unknown flag; ready m1`;
     expect(run(steps).stdout).toContain('INCONCLUSIVE: a member exited');
+  });
+
+  it.each([
+    [0, '{"code":3,"message":"etcdserver: invalid sort option"}'],
+    [0, '{"code":2,"message":"URL scheme must be http"}'],
+    [0, '{"code":9,"message":"etcdserver: bad leader transferee"}'],
+    [0, '{"code":12,"message":"this order is not supported"}'],
+    [2, '{"code":9,"message":"etcdserver: not leader"}'],
+    [2, '{"code":16,"message":"etcdserver: invalid auth token"}'],
+    [2, '{"code":14,"message":"etcdserver: request timed out"}'],
+    [2, '{"code":5,"message":"Not Found"}'],
+    [2, 'no response'],
+  ])('of a crash exits with %i if the crashing request gets %s', (status, response) => {
+    const request = `request() { echo '${response}'; }`;
+    for (const steps of ['send m1; expect is_answer', 'enough=is_answer must m1'])
+      expect(run(`${request}; ${steps}; correct_if true`).status).toBe(status);
   });
 
   const CANCELED = '{"canceled":true}';

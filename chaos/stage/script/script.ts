@@ -275,6 +275,7 @@ class Writer {
     const verb = isBackground ? `${isOpened ? 'open' : 'begin'} ${index}` : this.verbOf(step);
     const words = [
       token !== undefined && `token=${this.variables.word(token)}`,
+      verb === 'must' && step === this.suspect && 'enough=is_answer',
       hasGivenUp && `seconds=${Math.max(0.001, (endMs - atMs) / 1_000).toFixed(3)}`,
       compared ? `compare '${compared.join(' ')}'` : `${verb} ${member}`,
       ...this.variables.words(this.wordsOf(rpc, requests).slice(0, isOpened ? 1 : Infinity), rpc),
@@ -285,6 +286,12 @@ class Writer {
     if (compared) return;
     if (isBackground) this.pending.set(step, index);
     else this.finish(step);
+  }
+
+  /** The last write before a crash may have caused it later, so a correct store may reject it. */
+  private get suspect(): ScriptStep | undefined {
+    if (this.observed.logText === undefined) return undefined;
+    return this.steps.findLast((step) => step.type === 'exchange' && !isRead(step));
   }
 
   private stepsDuring({ atMs, endMs }: Exchange): readonly ScriptStep[] {
@@ -343,7 +350,10 @@ class Writer {
       );
     } else if (number !== undefined || this.verbOf(step) === 'send') {
       const isSignalled = this.stepsDuring(step).some(({ type }) => type === 'signal');
-      lines.push(expectationOf(step, isCrash && !isSignalled, variables));
+      const mayHaveCrashed = isCrash && !isSignalled;
+      lines.push(
+        expectationOf(step, { mayHaveCrashed, isSuspect: step === this.suspect }, variables),
+      );
     }
     const { token, member } = (responses[0] ?? {}) as Partial<MemberAddResponse & { token: '' }>;
     const [field, value] = token === undefined ? ['ID', member?.ID] : ['token', token];

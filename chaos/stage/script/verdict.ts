@@ -53,7 +53,7 @@ export function comment(label: string, messages: readonly Message[]): string {
 /** Returns what a step that only prepares the defect must get, for the rest to prove anything. */
 export function expectationOf(
   step: Exchange,
-  mayHaveCrashed: boolean,
+  { mayHaveCrashed, isSuspect }: Readonly<Record<'mayHaveCrashed' | 'isSuspect', boolean>>,
   variables: Variables,
 ): string {
   const { error, atMs, endMs } = step;
@@ -61,6 +61,7 @@ export function expectationOf(
   const isAbandoned = error !== undefined && isUnanswered(step) && endMs - atMs < PATIENCE_MS_MIN;
   if (error?.code === 'unavailable' || isUnanswered(step))
     return `expect ${mayHaveCrashed && !isAbandoned ? 'is_answer' : 'is_understood'}`;
+  if (isSuspect) return 'expect is_answer';
   return `expect has_error ${variables.word(error!.error, step.rpc)}`;
 }
 
