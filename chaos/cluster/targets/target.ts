@@ -6,11 +6,11 @@
  * `capabilities` is skipped with the reason, and never passes silently.
  */
 
+import type { Crash } from '../../../models';
 import type { EtcdClientOptions } from '../../../src/etcd/client';
 import type { MemberInfo, NamedPorts } from './addresses';
 import type { UnsyncedLog } from '../../../src/base/disk/crashState';
 import type { FileCallHandler, MessageHandler } from './intercepted';
-import type { Panic } from './logs/exitReason';
 import type { Transcript } from '../transcript';
 
 /**
@@ -127,6 +127,9 @@ export interface Member {
   readonly reportedMemoryBytes?: number | undefined;
   readonly state: MemberState;
 }
+
+/** Why and where a process has panicked. */
+export type Panic = Pick<Crash, 'reason' | 'function' | 'line' | 'caller' | 'formerPlace'>;
 
 /** A member, or a process that members depend on, that exited without being stopped by the test. */
 export interface UnexpectedExit {

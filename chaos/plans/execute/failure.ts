@@ -4,7 +4,7 @@ import type { Check } from '../../../models/check';
 import { crashSignature, describeCrash } from '../../stage/checks/crash';
 import type { Correct } from '../../stage/script/correct';
 import type { ProvenFinding } from '../../stage';
-import type { Panic } from '../../cluster/targets/logs/exitReason';
+import type { Panic } from '../../cluster/targets/target';
 import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
 import type { Symptom } from '../format/symptoms';

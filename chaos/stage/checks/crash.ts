@@ -10,13 +10,12 @@ import {
 } from '../../../models';
 import { reasonPatternsOf } from '../../../reports/defects/upstream';
 import { withoutSecrets } from '../../../src/base/runtime/secrets';
-import type { RunningCluster, UnexpectedExit } from '../../cluster/targets/target';
-import {
-  lastLine,
-  panicOf,
-  SURVIVAL,
-  type Panic as LoggedPanic,
-} from '../../cluster/targets/logs/exitReason';
+import type {
+  Panic as LoggedPanic,
+  RunningCluster,
+  UnexpectedExit,
+} from '../../cluster/targets/target';
+import { lastLine, panicOf, SURVIVAL } from '../../cluster/targets/logs/exitReason';
 
 /** Returns the unexpected exits of a cluster, followed by the panics that members survived. */
 export function crashesIn(cluster: RunningCluster): readonly UnexpectedExit[] {

@@ -5,8 +5,7 @@
 
 import { shortened } from '../../../../src/base/helpers/words';
 import { withoutSecrets } from '../../../../src/base/runtime/secrets';
-import type { UnexpectedExit } from '../target';
-import type { Crash } from '../../../../models';
+import type { Panic, UnexpectedExit } from '../target';
 
 /** Bytes to search at the end of a log; many, as Go dumps all goroutines after the reason. */
 export const REASON_BYTES = 512 * 1024;
@@ -60,8 +59,6 @@ function reasonLineIndex(lines: readonly string[]): number {
 export function hasLostPort({ logTail }: Pick<UnexpectedExit, 'logTail'>): boolean {
   return /address already in use|EADDRINUSE/i.test(logTail);
 }
-
-export type Panic = Pick<Crash, 'reason'> & Location;
 
 /** Returns why and where a process panicked, as far as its log shows. */
 export function panicOf(log: string): Panic {
@@ -142,7 +139,7 @@ export function describeExit(exit: UnexpectedExit): string {
 
 export const SURVIVAL = 'logged an internal error and kept running';
 
-type Location = Pick<Crash, 'function' | 'line' | 'caller' | 'formerPlace'>;
+type Location = Omit<Panic, 'reason'>;
 
 /** Frames of loggers and of the standard library, which many different defects pass through. */
 const LIBRARY_FRAMES = new RegExp(

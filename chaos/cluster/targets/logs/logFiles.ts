@@ -17,7 +17,8 @@ import {
 import { MIB } from '../../../../src/base/helpers/sizes';
 import { maskFile } from '../../../../src/base/runtime/secretFiles';
 import { CUT_LINE, hasSecrets } from '../../../../src/base/runtime/secrets';
-import { panicOf, REASON_BYTES, type Panic } from './exitReason';
+import { panicOf, REASON_BYTES } from './exitReason';
+import type { Panic } from '../target';
 import { tryReadFile } from '../../../../src/base/runtime/systemFiles';
 
 const LOG_MIB_DEFAULT = 32;
