@@ -17,7 +17,7 @@ import { openBuild, type OpenedBuild } from '../chaos/plans/search/openBuild';
 import { fieldsThatDiffer } from '../chaos/suites/record/differences';
 import { Recording, type Part, type PartContext } from '../chaos/suites/record/facts';
 import { planParts } from '../chaos/suites/record/parts/plans';
-import { mergedRuns } from '../chaos/suites/record/recordFile';
+import { mergedRuns } from '../chaos/suites/record/stored/mergedRuns';
 import { plans } from '../chaos/plans/draw/drawPlan';
 import type { Plan } from '../chaos/plans/format/plan';
 import { isSelfExplaining, type Symptom } from '../chaos/plans/format/symptoms';
@@ -156,7 +156,9 @@ async function measure(): Promise<void> {
   const onFound = (id: number, failure: string): void => console.error(`mutant ${id}: ${failure}`);
   const caught = await new GroupTests(onFound).run(cases, sample);
   const comparisons = await Promise.all(
-    planParts(false).map((part) => comparisonTrial(build, part)),
+    Object.values(planParts(false))
+      .flat()
+      .map((part) => comparisonTrial(build, part)),
   );
   const missed = await new GroupTests(onFound).run(
     comparisons,

@@ -3,6 +3,7 @@ import type { CheckResult } from '../../reports';
 import { API_SERVER_TEST_NAME, apiServerTest } from '../suites/apiserver/apiServerTest';
 import { openBuild } from '../plans/search/openBuild';
 import { faultsFor } from '../cluster/faults/faults';
+import { cacheFileOf } from '../suites/record/stored/cache';
 import type { RecordedBuild } from '../suites/record/recorder';
 import type { ChaosOptions, ChaosResult } from '../stage/options';
 import { runScenario, type ScenarioOptions, type ScenarioRun } from '../suites/harness/runScenario';
@@ -47,6 +48,7 @@ export function buildOf(choice: TargetChoice, signal: AbortSignal): Build {
   return {
     choice,
     makeCluster,
+    cacheFile: (profile) => cacheFileOf(choice, profile),
     open: (options) => openBuild(choice, options),
     table: async (options) =>
       validateFully({

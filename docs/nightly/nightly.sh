@@ -16,6 +16,7 @@ etcd=etcd-$version-linux-amd64
 from=${RELEASES:-https://github.com/etcd-io/etcd/releases/download}/$version
 night=nights/$(date -u +%F)
 accepted=nights/.accepted
+export CRUCIBLE_CACHE="$accepted/records"
 work=$(mktemp -d nightly.XXXXXX)
 trap 'rm -rf "$work"' EXIT
 

@@ -26,8 +26,12 @@ jobs:
           done
       # This is the tarball of raft-crucible, which the repository has committed.
       - run: npm install --ignore-scripts --prefix . ./base/tools/raft-crucible-*.tgz
+      # A later run of this pull request need not record the same base again.
+      - uses: actions/cache@v5
+        with:
+          { path: ~/.cache/raft-crucible, key: 'records-${{ github.event.pull_request.base.sha }}' }
       # A pull request accepts a change that it makes on purpose in its own known.yaml.
-      # This step prints only the titles of what changed. Those of the records come before the search starts.
+      # This step prints only the titles of what changed. Those of the records come as soon as they are confirmed.
       - run: |
           set -o pipefail
           mkdir reports

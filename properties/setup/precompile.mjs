@@ -60,6 +60,8 @@ function renameUnlessOvertaken(from, to) {
 }
 
 export default function precompile() {
+  // No test may depend on the records that another has cached, or write to the user's cache.
+  process.env.CRUCIBLE_CACHE = '';
   if (!isOutdated()) return;
   // The output appears all at once, so that an interrupted run cannot leave new source maps beside
   // old code.

@@ -4,14 +4,29 @@ import { gunzipSync } from 'node:zlib';
 import { allCalls, factOf } from '../../chaos/suites/record/calls/call';
 import { keyOf } from '../../chaos/suites/record/facts';
 import { rowsPart } from '../../chaos/suites/record/parts/rows';
-import { parseRecord, recordText } from '../../chaos/suites/record/recordFile';
+import { parseRecord } from '../../chaos/suites/record/stored/read';
+import { recordText } from '../../chaos/suites/record/stored/write';
 import { storedBy } from './testing/versions';
 
 const text = gunzipSync(readFileSync(storedBy('87882448', 'record.jsonl.gz'))).toString();
 
-it('the record of 87882448 opens whole', () => {
-  expect(recordText(parseRecord(text))).toBe(text);
-});
+/** Reads the facts of format 1 without our reader, and compares them with what that has read. */
+function expectWhole(stored: string): void {
+  const lines = stored
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as unknown);
+  const facts = (lines.filter(Array.isArray) as [string, string[], string[], object][]).flatMap(
+    ([subject, conditions, forms, seen]) =>
+      forms.map((form) => ({ subject, conditions, form, seen })),
+  );
+  const partsIn = (own: string) =>
+    [...parseRecord(own)].map(([name, { lacksDetails: _, ...part }]) => ({ name, ...part }));
+  expect(partsIn(stored).flatMap((part) => [...part.facts.values()])).toEqual(facts);
+  expect(partsIn(recordText(parseRecord(stored)))).toEqual(partsIn(stored));
+}
+
+it('the record of 87882448 opens whole', () => expectWhole(text));
 
 it('each call in the record of 87882448 is still sent under its name', () => {
   const sent = new Set(allCalls().map((call) => keyOf(factOf(call, {}, {}))));
@@ -28,7 +43,7 @@ it('the rows of 87882448 sent other requests, so they are not compared with thos
 it('the record of 906cbd41 opens whole, and its rows are compared with those of today', () => {
   const stored = readFileSync(storedBy('906cbd41', 'known.records/kine.kubernetes.jsonl'), 'utf8');
   const record = parseRecord(stored);
-  expect(recordText(record)).toBe(stored);
+  expectWhole(stored);
   expect(record.size).toBe(28);
   expect([...record.values()].flatMap(({ facts }) => [...facts])).toHaveLength(296);
   expect(record.get(rowsPart.name)?.facts.size).toBeGreaterThan(0);

@@ -1,5 +1,5 @@
 /** Says what changed, in the words that the terminal, the summary, the page and the chat share. */
-import { groupBy, sum } from '../../src/base/helpers/lists';
+import { groupBy, partition, sum } from '../../src/base/helpers/lists';
 import { counted } from '../../src/base/helpers/words';
 import {
   CHANGED,
@@ -15,19 +15,27 @@ import { planCommand } from './reproduceCommand';
 import { stateOf, type PropertyResult, type RunReport } from './runReport';
 
 export type Changes = Pick<RunReport, 'baseline' | 'replays' | 'reach' | 'invocation'> &
-  Partial<Pick<RunReport, 'properties'>> & { readonly doubt?: string | undefined };
+  Partial<Pick<RunReport, 'properties'>> & {
+    readonly target?: Pick<RunReport['target'], 'name' | 'version'>;
+    readonly doubt?: string | undefined;
+  };
 
 export interface ChangeItem {
   readonly text: string;
+  /** A request with its old and its new response, in the form of a diff. */
+  readonly example?: readonly string[] | undefined;
+  readonly isMalformed?: boolean | undefined;
   /** The facts that show a change, and the command that repeats them. */
   readonly lines?: readonly string[];
 }
 
 export interface ChangeSection {
-  readonly kind: 'regressions' | 'changed' | 'unchanged' | 'coverage' | 'skipped';
+  readonly kind: 'regressions' | 'upgrade' | 'changed' | 'unchanged' | 'coverage' | 'skipped';
   readonly title: string;
   readonly items: readonly ChangeItem[];
 }
+
+const HEADING = 'What changed';
 
 /** Such lists may be long, so outputs with little room fold them or leave them out. */
 export function isMinor({ kind }: Pick<ChangeSection, 'kind'>): boolean {
@@ -63,11 +71,12 @@ export function describeTrial(trial: Trial): string {
 }
 
 function responseItem(
-  { title, lines, planFile }: ResponseChange,
+  { title, example, lines, isMalformed, planFile }: ResponseChange,
   { invocation }: Changes,
 ): ChangeItem {
   const command = planFile && invocation && planCommand(invocation, planFile, ['--baseline']);
-  return { text: title, lines: [...lines, ...(command ? [`npx ${command}`] : [])] };
+  const all = [...lines, ...(command ? [`npx ${command}`] : [])];
+  return { text: title, example, lines: all, isMalformed };
 }
 
 function trialItem(trial: Trial, report: Changes): ChangeItem {
@@ -88,6 +97,8 @@ function trialItem(trial: Trial, report: Changes): ChangeItem {
   ];
   return {
     ...(all.length > 0 && { lines: all }),
+    example: (change ?? trial).example,
+    isMalformed: change?.isMalformed,
     text: notes.length === 0 ? title : `${title} (${notes.join('; ')})`,
   };
 }
@@ -99,10 +110,27 @@ function omissionsIn(record: RecordSummary | undefined): readonly ChangeItem[] {
   return [{ text: `${parts.length} of the record's ${total} parts; ${advice}`, lines: parts }];
 }
 
-export function describeRecord({ facts, varying, skipped }: RecordSummary): string {
+function rollsIn({ rolls }: Partial<RecordSummary> = {}): readonly ChangeItem[] {
+  if (rolls === undefined) return [];
+  const { upgrade, rollback, reason } = rolls;
+  const words = { passed: 'passed', failed: 'failed', untested: 'was not tested' };
+  const ofRollback = upgrade === 'passed' ? `, and the rollback ${words[rollback]}` : '';
+  return [{ text: `The upgrade ${words[upgrade]}${ofRollback}${reason ? `: ${reason}` : ''}` }];
+}
+
+/** Returns `What changed from etcd 3.6.8 to etcd 3.6.9`, or less if that would say nothing. */
+export function changesHeading({ baseline, target }: Changes): string {
+  const [from, to] = [baseline?.target, target].map(
+    (one) => one?.version && `${one.name} ${one.version}`,
+  );
+  return from && to && from !== to ? `${HEADING} from ${from} to ${to}` : HEADING;
+}
+
+export function describeRecord({ facts, varying, skipped, cachedParts }: RecordSummary): string {
   const skippedCount = sum(skipped.map(({ count }) => count));
   const compared = `Compared ${counted(facts, 'fact')}, of which ${varying} varied within a build`;
-  return `${compared}, and left out ${skippedCount}`;
+  const source = cachedParts ? "; the baseline's record was cached" : '';
+  return `${compared}, and left out ${skippedCount}${source}`;
 }
 
 /** Returns `3-5, 9` for these ascending numbers. */
@@ -160,14 +188,19 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
       });
   const others = responses
     .filter(({ signature }) => !findings.some((trial) => trial.signature === CHANGED + signature))
+    .filter(({ isVersion }) => !isVersion || changesHeading(report) === HEADING)
     .map((change) => responseItem(change, report));
+  const isOrdinary = ({ isMalformed }: ChangeItem): boolean => !isMalformed;
+  const [regressions, ofMalformed] = partition(tried('regression'), isOrdinary);
+  const [ordinary, malformed] = partition(others, isOrdinary);
   const skipped = (record?.skipped ?? []).map(({ reason, count }) => ({
     text: `${reason} (${count})`,
   }));
   const coverage = reach ? describeReach(reach).map((text) => ({ text })) : [];
   const unrun = (baseline?.onlyOnBaseline ?? []).map((text) => ({ text }));
   const sections: readonly ChangeSection[] = [
-    { kind: 'regressions', title: 'Regressions', items: tried('regression') },
+    { kind: 'regressions', title: 'Regressions', items: regressions },
+    { kind: 'upgrade', title: 'Rolling upgrade', items: rollsIn(record) },
     { kind: 'changed', title: 'Accepted, but new since the baseline', items: tried('accepted') },
     { kind: 'changed', title: 'Fixed', items: [...tried('fixed'), ...replayed('fixed')] },
     {
@@ -175,7 +208,9 @@ export function changeSections(report: Changes): readonly ChangeSection[] {
       title: 'Not decided',
       items: [...tried('untried', 'undecided'), ...replayed('undecided')],
     },
-    { kind: 'changed', title: 'Other changes', items: others },
+    { kind: 'changed', title: 'Other changes', items: ordinary },
+    { kind: 'regressions', title: 'Regressions in malformed requests', items: ofMalformed },
+    { kind: 'changed', title: 'Changes in malformed requests', items: malformed },
     { kind: 'changed', title: 'Could run only on the baseline', items: unrun },
     { kind: 'changed', title: 'Not compared', items: omissionsIn(record) },
     { kind: 'coverage', title: 'Coverage of the change', items: coverage },
@@ -197,8 +232,9 @@ export function changeCounts(report: Changes): readonly string[] {
 export function regressionCount(report: Changes): string | undefined {
   if (report.baseline === undefined || report.baseline.sinceAccepted?.length === 0)
     return undefined;
-  const count = changeSections(report).find(({ kind }) => kind === 'regressions')?.items.length;
-  if (count !== undefined) return counted(count, 'regression');
+  const lists = changeSections(report).filter(({ kind }) => kind === 'regressions');
+  const count = sum(lists.map(({ items }) => items.length));
+  if (count > 0) return counted(count, 'regression');
   const isOpen =
     report.doubt !== undefined ||
     report.baseline.findings.some(({ outcome }) => outcome === 'untried') ||

@@ -40,6 +40,16 @@ export interface Trial extends Excused {
   readonly partOf?: string;
   /** In a table: the request and the log of a crash, or what a row has observed. */
   readonly lines?: readonly string[];
+  /** For a crash or a row of the record: what `example` is for a change. */
+  readonly example?: readonly string[];
+}
+
+/** How the rolling upgrade from the baseline has ended, and the rollback after it. */
+export interface Rolls {
+  readonly upgrade: 'passed' | 'failed' | 'untested';
+  readonly rollback: Rolls['upgrade'];
+  /** Why one of them is untested, unless that follows from the other. */
+  readonly reason?: string | undefined;
 }
 
 /** How much of two records was compared. */
@@ -52,6 +62,9 @@ export interface RecordSummary {
   readonly skipped: readonly { readonly reason: string; readonly count: number }[];
   /** The parts for which there was no time, or which a stored record predates. */
   readonly omitted?: { readonly parts: readonly string[]; readonly advice: string };
+  /** How many parts of the baseline's record came from the cache, if any. */
+  readonly cachedParts?: number;
+  readonly rolls?: Rolls;
 }
 
 /** Precedes the signature of a change where it is a finding. */
@@ -63,6 +76,12 @@ export interface ResponseChange {
   readonly signature: string;
   /** One line of release notes. */
   readonly title: string;
+  /** A request, and lines with `-` and `+` for its two responses. Older results lack it. */
+  readonly example?: readonly string[];
+  /** Set if only requests that no correct client sends have changed. */
+  readonly isMalformed?: true;
+  /** Set for the version that a store reports, unless that change fails the run. */
+  readonly isVersion?: true;
   /** Some of the facts that it touches. */
   readonly lines: readonly string[];
   /** The plan for `crucible replay`, if a plan shows the change and the command stores a run. */

@@ -13,6 +13,7 @@ import {
 import {
   baselineHeadline,
   changeSections,
+  changesHeading,
   describeRecord,
   type Changes,
 } from '../result/changeText';
@@ -70,8 +71,9 @@ function coverageOf({ kubernetesVersions: versions }: ApiTable): string | undefi
   return versions && `The rows cover Kubernetes ${listed(versions)}`;
 }
 
-function changesOf({ baseline, sinceRecord = baseline, doubt }: ApiTable): Changes {
-  return sinceRecord ? { baseline: sinceRecord, doubt } : {};
+function changesOf(api: ApiTable): Changes {
+  const { baseline, sinceRecord = baseline, doubt, target: name, version } = api;
+  return sinceRecord ? { baseline: sinceRecord, target: { name, version }, doubt } : {};
 }
 
 /** Returns the counts, those of the baseline, and the failures that belong to no row. */
@@ -159,17 +161,17 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
     ...noteLines(row),
   ]);
   if (failed.length > 0) lines.push(`${counted(failed.length, 'row')} failed`, ...failures, '');
-  // The most urgent list comes last, next to the summary.
   const changes = changeSections(changesOf(api))
     .filter(({ kind }) => kind !== 'skipped')
-    .toReversed()
     .flatMap((list) => [...changeLines(list, columns, false), '']);
   const traces = api.incidents.flatMap((incident) => [
     ...incident.lines.map((line) => fitLines(printable(line), columns)),
     '',
   ]);
   // With a baseline, the lists say all that is wrong, and the table would bury them.
-  const body = api.baseline ? changes : [...lines, ...changes];
+  const body = api.baseline
+    ? [printable(changesHeading(changesOf(api))), '', ...changes]
+    : [...lines, ...changes];
   const summary = summaryOf(api).flatMap((line) => wrap(printable(line), columns));
   return `${[...body, ...traces, ...summary].join('\n')}\n`;
 }
@@ -185,7 +187,7 @@ export function apiMarkdown({ sinceRecord: _, ...api }: ApiTable): string {
   return [
     `## ${escapeMarkdown(titleOf(api))}`,
     ...summaryOf(api).flatMap((line) => ['', `${escapeMarkdown(line)}.`]),
-    ...changeSections(api).flatMap(changeMarkdown),
+    ...changeSections(changesOf(api)).flatMap(changeMarkdown),
     ...areasOf(api).flatMap(([area, rows]) => [
       '',
       `### ${capitalized(area)}`,
@@ -223,7 +225,7 @@ export function apiPage(api: ApiTable): string {
   return plainPage(
     `etcd API · ${api.target}`,
     tag('header', [tag('h1', titleOf(api)), tags('p', summaryOf(api))]),
-    changeMarkup(changeSections(changesOf(api))),
+    changeMarkup(changesOf(api)),
     areasOf(api).map(([area, rows]) => section(area, tableOf(rows))),
   );
 }

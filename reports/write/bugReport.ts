@@ -2,7 +2,7 @@
 import { mkdirSync, rmdirSync, rmSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { escapeMarkdown } from '../../src/base/helpers/escapes';
+import { codeBlock, escapeMarkdown } from '../../src/base/helpers/escapes';
 import { counted, listed } from '../../src/base/helpers/words';
 import { targetText } from '../result/checkNames';
 import { diagnose, type RootCause } from '../verdict/diagnose';
@@ -14,7 +14,7 @@ import { describeVulnerability } from '../verdict/vulnerability';
 import { optionValue, pastable } from '../result/invocation';
 import type { RunReport } from '../result/runReport';
 import { writeAtomically } from '../../src/base/runtime/writeAtomically';
-import { codeBlock, detailLine } from './markdown';
+import { detailLine } from './markdown';
 
 const FOLDER = 'findings';
 const [REPORT, SCRIPT, PLAN] = ['report.md', 'reproduce.sh', 'plan.json'];

@@ -1,7 +1,13 @@
 /** Renders the lists of what changed, for a terminal, for Markdown and for a page. */
-import { escapeMarkdown } from '../../src/base/helpers/escapes';
+import { codeBlock, escapeMarkdown } from '../../src/base/helpers/escapes';
 import { fitLines, hanging } from '../../src/base/helpers/wrap';
-import { isMinor, type ChangeSection } from '../result/changeText';
+import {
+  changeSections,
+  changesHeading,
+  isMinor,
+  type Changes,
+  type ChangeSection,
+} from '../result/changeText';
 import { printable } from './terminal';
 import { collapsible, section, tag, tags, type Markup } from './html/markup';
 
@@ -16,16 +22,23 @@ export function changeLines(
 ): readonly string[] {
   return [
     `${title}:`,
-    ...items.flatMap(({ text, lines = [] }) => [
-      ...hanging('  - ', printable(text), columns),
+    ...items.flatMap(({ text, example = [], lines = [] }) => [
+      ...hanging('  * ', printable(text), columns),
+      ...example.map((line) => fitLines(`      ${printable(line)}`, columns)),
       ...(isFull ? lines : []).map((line) => fitLines(`      ${printable(line)}`, columns)),
     ]),
   ];
 }
 
 export function changeMarkdown({ kind, title, items }: ChangeSection): readonly string[] {
-  const lines = items.slice(0, MARKDOWN_ITEMS_MAX).map(({ text }) => `- ${escapeMarkdown(text)}`);
-  if (items.length > lines.length) lines.push(`- and ${items.length - lines.length} more`);
+  const lines = items
+    .slice(0, MARKDOWN_ITEMS_MAX)
+    .flatMap(({ text, example = [] }) => [
+      `- ${escapeMarkdown(text)}`,
+      ...(example.length > 0 ? [codeBlock(example, 'diff').replaceAll(/^/gm, '  ')] : []),
+    ]);
+  if (items.length > MARKDOWN_ITEMS_MAX)
+    lines.push(`- and ${items.length - MARKDOWN_ITEMS_MAX} more`);
   if (!isMinor({ kind })) return ['', `## ${title}`, '', ...lines];
   return [
     '',
@@ -37,10 +50,11 @@ export function changeMarkdown({ kind, title, items }: ChangeSection): readonly 
   ];
 }
 
-export function changeMarkup(sections: readonly ChangeSection[]): Markup | undefined {
-  const lists = sections.map(({ kind, title, items }) => {
-    const entries = items.map(({ text, lines }) => [
+export function changeMarkup(report: Changes): Markup | undefined {
+  const lists = changeSections(report).map(({ kind, title, items }) => {
+    const entries = items.map(({ text, example = [], lines }) => [
       text,
+      example.length > 0 && tag('pre', example.join('\n')),
       lines && collapsible('Details', tag('pre', lines.join('\n'))),
     ]);
     const list = tag('ul.remarks', tags('li', entries));
@@ -48,5 +62,5 @@ export function changeMarkup(sections: readonly ChangeSection[]): Markup | undef
       ? collapsible(`${title} (${items.length})`, list)
       : [tag('h3', title), list];
   });
-  return lists.length === 0 ? undefined : section('What changed', lists, { id: 'changes' });
+  return lists.length === 0 ? undefined : section(changesHeading(report), lists, { id: 'changes' });
 }

@@ -1,5 +1,5 @@
 /** summary.md: the verdict for a pull request or a CI job page. */
-import { escapeMarkdown, escapeTerminal, withoutMentions } from '../../src/base/helpers/escapes';
+import { codeBlock, escapeMarkdown, withoutMentions } from '../../src/base/helpers/escapes';
 import { counted, truncate } from '../../src/base/helpers/words';
 import { diagnose, type RootCause } from '../verdict/diagnose';
 import { partTable, reasonsOf } from '../verdict/overview';
@@ -44,17 +44,6 @@ const verdictMarks: Readonly<Record<Verdict, string>> = {
 /** Longer reasons are truncated; index.html and result.json have the full text. */
 const REASON_LENGTH_MAX = 1_000;
 const PARTS_MAX = 40;
-
-/** A code block whose fence is longer than any run of back-ticks in it. */
-export function codeBlock(lines: readonly string[]): string {
-  const text = lines
-    .flatMap((line) => line.split(/\r?\n/))
-    .map(escapeTerminal)
-    .join('\n');
-  const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([run]) => run.length));
-  const fence = '`'.repeat(longest + 1);
-  return `${fence}text\n${text}\n${fence}`;
-}
 
 /** The priority of each kind of content. If the summary is too long, high ranks are cut first. */
 const ranks = {

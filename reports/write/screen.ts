@@ -168,7 +168,7 @@ function changeLists(
 ): (readonly string[])[] {
   const itemsMax = isFull ? Infinity : LISTED_ITEMS_MAX;
   return changeSections(report)
-    .filter(({ kind }) => isFull || kind === 'changed' || kind === 'coverage')
+    .filter(({ kind }) => isFull || ['upgrade', 'changed', 'coverage'].includes(kind))
     .map(({ items, ...list }) => [
       ...changeLines({ ...list, items: items.slice(0, itemsMax) }, columns, isFull),
       ...more(items.length - itemsMax, 'item'),

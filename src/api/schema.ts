@@ -36,6 +36,13 @@ export const allRpcs: ReadonlyMap<string, Rpc> = new Map(
     .map((method) => [method.name, rpcOf(method)]),
 );
 
+/** The names of all fields of all messages, as the schema spells them. */
+export const fieldNames: ReadonlySet<string> = new Set(
+  [...registry].flatMap((type) =>
+    type.kind === 'message' ? type.fields.map(({ name }) => name) : [],
+  ),
+);
+
 /** Encodes exactly the fields that a message has in protobuf's JSON form, even the empty ones. */
 export function encodeJson(type: DescMessage, json: unknown): Buffer {
   const message = fromJson(type, json as JsonValue, { ignoreUnknownFields: true });

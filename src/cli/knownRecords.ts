@@ -3,7 +3,8 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join, parse, relative } from 'node:path';
 
 import type { StoredRecord } from '../../chaos/suites/record/facts';
-import { parseRecord, recordText } from '../../chaos/suites/record/recordFile';
+import { parseRecord } from '../../chaos/suites/record/stored/read';
+import { recordText } from '../../chaos/suites/record/stored/write';
 import { rewriteText } from '../base/runtime/writeAtomically';
 import { sum } from '../base/helpers/lists';
 import { MIB } from '../base/helpers/sizes';
@@ -40,6 +41,15 @@ export function readRecord(file: string): StoredRecord {
     throw new UsageError(
       `${file}: ${(error as Error).message}; restore it, or replace it with --update-known`,
     );
+  }
+}
+
+/** Returns nothing if the file is missing or damaged, since an update is the remedy for both. */
+export function replacedRecord(file: string): StoredRecord | undefined {
+  try {
+    return readRecord(file);
+  } catch {
+    return undefined;
   }
 }
 

@@ -39,7 +39,7 @@ export function otherBuildOf(
   clusterOptions: TargetOptions = {},
 ): OtherBuild | undefined {
   if (otherBuild === undefined) return undefined;
-  const { side, choice, scope, fixedFlags, isAccepted, listed } = otherBuild;
+  const { side, choice, scope, fixedFlags, isAccepted, listed, sharedCrashes } = otherBuild;
   const executor = new Executor({
     ...options,
     fixedFlags,
@@ -55,6 +55,7 @@ export function otherBuildOf(
     },
     isAccepted,
     listed,
+    sharedCrashes,
     onDifference: (title) =>
       stage.options.onNotice?.(`${side === 'baseline' ? 'REGRESSION' : 'FIXED'}: ${title}`),
   };

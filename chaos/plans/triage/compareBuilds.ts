@@ -33,6 +33,9 @@ export interface Compared extends Tallies {
   readonly outcome: BuildRuns['outcome'] | undefined;
 }
 
+/** The result for a failure that both builds have shown already, so that it needs no run. */
+export const inBoth: BuildRuns = { outcome: 'both', own: noRuns, other: noRuns };
+
 /**
  * How likely the split of one round may be by chance. Over all rounds, fewer than 1 in 200 equal
  * races is called a regression. A search compares a race that was `shown` before again and again.

@@ -32,6 +32,8 @@ export interface ComparedBuild {
   readonly isAccepted: boolean;
   /** The names of the defects that we list for its release. */
   readonly listed: readonly string[];
+  /** The signatures of the panics that the records of both builds have. Default none. */
+  readonly sharedCrashes?: readonly string[];
   /** The activities in which the two builds sync or rename differently. Default none. */
   readonly changedActivities?: readonly ActivityName[];
 }

@@ -30,7 +30,12 @@ async function compare(
   target: StubDefect,
   baseline: StubDefect | 'no verdict',
   cases: readonly Step[][],
-  { isAccepted = false, listed = [] as string[], failure = loss } = {},
+  {
+    isAccepted = false,
+    listed = [] as string[],
+    sharedCrashes = [] as string[],
+    failure = loss,
+  } = {},
 ) {
   const runs = { target: 0, baseline: 0, controls: 0 };
   const runsAtNotice: number[] = [];
@@ -45,6 +50,7 @@ async function compare(
       run: (plan, options) => old.run(plan, options),
       isAccepted,
       listed,
+      sharedCrashes,
       onDifference: () => runsAtNotice.push(runs.target),
     },
     measure: () => Promise.resolve((runs.controls++, {})),
@@ -64,6 +70,17 @@ async function compare(
 it('a failure that the baseline has too costs two runs there, and no shrinking', async () => {
   const { found, runs } = await compare(failsAt('compact'), failsAt('compact'), [[put, compact]]);
   expect([found, runs]).toEqual([['both put compact'], { target: 1, baseline: 2, controls: 0 }]);
+});
+
+it('a failure that the records of both builds have costs no further run', async () => {
+  const options = { sharedCrashes: ['rule:wrong'] };
+  const { found, runs } = await compare(
+    failsAt('compact'),
+    'no verdict',
+    [[put, compact]],
+    options,
+  );
+  expect([found, runs]).toEqual([['both put compact'], { target: 1, baseline: 0, controls: 0 }]);
 });
 
 it('a regression is announced before it is shrunk', async () => {

@@ -16,6 +16,8 @@ export interface OtherBuild extends Runner {
   readonly isAccepted: boolean;
   /** The names of the defects that we list for its release. Default none. */
   readonly listed?: readonly string[] | undefined;
+  /** The signatures of the panics that the records of both builds have. Default none. */
+  readonly sharedCrashes?: readonly string[] | undefined;
   /** Gets the title of a failure as soon as it is proven that only this build has it. */
   readonly onDifference: (title: string) => void;
 }

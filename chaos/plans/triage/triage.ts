@@ -20,6 +20,7 @@ import { mayFollowFrom, regressionBehind } from './consequences';
 import { factsOfDefect, unfinished, type Counterexample } from './defects';
 import { Investigation, type Result } from './investigation';
 import type { TriageOptions } from './options';
+import { inBoth } from './compareBuilds';
 import { buildsWith, failsOn, needsPlan } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
 import { Register, type Source } from './register';
@@ -153,11 +154,13 @@ export class Triage {
       await this.isPresent(stored, false);
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
+    if (other?.sharedCrashes?.includes(failure.symptom)) work.builds = inBoth;
+    if (this.isExcusedByBuild(work, source)) return;
     const precedent = other && register.precedentOf(work.result, other.listed);
     // A listed race is known to need no past, and its many runs must be short.
     await work.checkPast(precedent !== 'listed');
     if (await this.isConsequence(work)) return;
-    if (other) work.builds = await buildsWith(work, { own, other }, precedent);
+    if (other) work.builds ??= await buildsWith(work, { own, other }, precedent);
     if (work.outcome === 'dismissed') return this.settle(work, source);
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);

@@ -138,6 +138,7 @@ class TwoBuilds implements Comparison {
       signal: ofTrials,
       machine,
       timeLeft: options.timeLeft,
+      sharedCrashes: () => this.recorded.sharedCrashes,
       onRegression: (title) => {
         this.isRed = true;
         progress.line(`REGRESSION: ${title}`);
@@ -249,6 +250,7 @@ class TwoBuilds implements Comparison {
       scope,
       fixedFlags,
       changedActivities: this.recorded.changedActivities,
+      sharedCrashes: this.recorded.sharedCrashes,
       isAccepted: side === 'target' && baseline.sinceAccepted !== undefined,
       // A defect with a saved plan is left to the trials, which can run that plan.
       listed: defectsListedFor(report).flatMap(({ id }) => (savedPlansOf(id).length > 0 ? [] : id)),

@@ -3,16 +3,16 @@ import { join } from 'node:path';
 
 import { defineCheck } from '../../../models';
 import { passed, skipped, type CheckResult } from '../../../reports';
+import type { Rolls } from '../../../reports/result/changes';
 import { describeRecord } from '../../../reports/result/changeText';
 import { counted } from '../../../src/base/helpers/words';
 import type { ActivityName } from '../../plans/format/ledgerSteps';
 import { readPlan } from '../../plans/format/planFile';
 import { compareRecords } from '../../suites/record/compareRecords';
-import type { Part, Recording } from '../../suites/record/facts';
+import type { Part } from '../../suites/record/facts';
 import { partsOf } from '../../suites/record/parts';
 import { planPart } from '../../suites/record/parts/plans';
 import { rowsPart } from '../../suites/record/parts/rows';
-import { UPGRADE } from '../../suites/record/parts/upgrade';
 import { Recorder } from '../../suites/record/recorder';
 import { resultsOfRecords, type RecordResults } from '../../suites/record/results';
 import type { Build } from '../build';
@@ -48,6 +48,8 @@ export interface RecordOutcome extends RecordResults {
   readonly tables: Pair<Validated | undefined>;
   /** The activities in which the builds sync or rename differently. */
   readonly changedActivities: readonly ActivityName[];
+  /** The signatures of the panics that both builds have shown. */
+  readonly sharedCrashes: readonly string[];
 }
 
 function partsFor({ suite: { planFile }, builds, session }: RecordStage): readonly Part[] {
@@ -59,13 +61,10 @@ function partsFor({ suite: { planFile }, builds, session }: RecordStage): readon
 }
 
 /** A failed upgrade is a change, or else the baseline fails a rolling restart in the same way. */
-function upgradeResults(recording: Recording | undefined): readonly CheckResult[] {
-  if (recording === undefined) return [];
-  const rolls = [...recording.facts.values()].map(({ seen }) => Object.keys(seen).length === 1);
-  if (rolls[0]) return [passed(upgradeCheck, { counts: { rolls: rolls.filter(Boolean).length } })];
-  return rolls.length > 0
-    ? []
-    : [skipped(upgradeCheck, recording.failure ?? recording.skipped[0]!)];
+function upgradeResults(rolls: Rolls | undefined): readonly CheckResult[] {
+  if (rolls === undefined || rolls.upgrade === 'failed') return [];
+  if (rolls.upgrade === 'untested') return [skipped(upgradeCheck, rolls.reason!)];
+  return [passed(upgradeCheck, { counts: { rolls: rolls.rollback === 'passed' ? 2 : 1 } })];
 }
 
 export async function compareRecordsOf(stage: RecordStage): Promise<RecordOutcome> {
@@ -98,13 +97,13 @@ export async function compareRecordsOf(stage: RecordStage): Promise<RecordOutcom
     machine,
     checksTable: suite.tests.some(({ name }) => name === API),
     hasTime: () => performance.now() < lastStartMs,
+    stores: { target: opened.target.report, baseline: opened.baseline.report },
     onProgress: progress.update,
+    onChange: (line) => progress.line(line),
   });
   // The old failures of a run are those of its own tests.
   const changes = compared.changes.filter(({ trial }) => trial?.outcome !== 'both');
   const listed = changes.filter(({ partOf, trial }) => !partOf && trial?.outcome !== 'untried');
-  for (const { title, trial } of listed)
-    progress.line(`${trial?.outcome.toUpperCase() ?? 'CHANGED'}: ${title}`);
   const doubt = compared.doubt ? ' The comparison is incomplete.' : '';
   progress.line(
     `RECORD: ${counted(listed.length, 'change')}. ${describeRecord(compared.summary)}.${doubt}`,
@@ -116,8 +115,11 @@ export async function compareRecordsOf(stage: RecordStage): Promise<RecordOutcom
   const tableOf = async (recorder: Recorder) => (await recorder.recorded(rowsPart.name))?.validated;
   return {
     ...results,
-    checks: [...results.checks, ...upgradeResults(await target.recorded(UPGRADE))],
+    checks: [...results.checks, ...upgradeResults(compared.summary.rolls)],
     tables: { target: await tableOf(target), baseline: await tableOf(baseline) },
+    sharedCrashes: compared.changes.flatMap(({ trial, differences: [{ incident }] }) =>
+      trial?.outcome === 'both' && incident?.finding.crash?.isPanic ? trial.signature : [],
+    ),
     changedActivities: changes.flatMap(({ differences }) =>
       differences.flatMap(({ fact }) =>
         fact.kind === 'files' ? (fact.subject as ActivityName) : [],

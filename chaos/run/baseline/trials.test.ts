@@ -25,7 +25,12 @@ const shows = {
 };
 const plan = planText({ cluster: { members: 1 }, steps: [op.put('a', '1')] }, shows);
 
-async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = finding) {
+async function trialsOf(
+  patterns: Patterns,
+  finding: Finding,
+  other: Finding = finding,
+  shared: string[] = [],
+) {
   const counts = { target: 0, baseline: 0 };
   const next = (side: Side) => patterns[side][counts[side]++ % patterns[side].length];
   const resultsOf = (side: Side): PropertyResult[] => {
@@ -53,6 +58,7 @@ async function trialsOf(patterns: Patterns, finding: Finding, other: Finding = f
   const results = { target: firstOf('target'), baseline: firstOf('baseline') };
   const trials = await new Trials({
     builds: { target: buildOf('target'), baseline: buildOf('baseline') },
+    sharedCrashes: () => shared,
     onRegression: () => undefined,
     rerun: (side) => Promise.resolve(resultsOf(side)),
     signal: new AbortController().signal,
@@ -90,6 +96,19 @@ describe.each([
     },
   );
 });
+
+it.each([
+  ['crash:put', 'both', 'ok'],
+  ['crash:get', 'untried', 'unknown'],
+])(
+  'if the records of both builds have %s, crash:put without reruns is %s',
+  async (shared, ...expected) => {
+    const crash = { ...lost, signature: 'crash:put' };
+    expect(await trialsOf({ target: 'x', baseline: '?' }, crash, crash, [shared])).toEqual(
+      expected,
+    );
+  },
+);
 
 it('a crash is the same on both builds if a patch has only moved its line', async () => {
   const crashAt = (name: string, line: number, reason = 'nil') =>

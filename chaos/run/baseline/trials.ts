@@ -19,6 +19,7 @@ import { canProveFix, type TimeLeft } from '../../time/budget';
 import {
   compareBuilds,
   hasRecurred,
+  inBoth,
   mayBeWorseOnOther,
   outcomeOf,
   type Compared,
@@ -40,6 +41,8 @@ export interface TrialOptions {
   readonly machine?: Machine;
   /** Default: there is no deadline. */
   readonly timeLeft?: TimeLeft;
+  /** Returns the signatures of the panics that the records of both builds have. Default none. */
+  readonly sharedCrashes?: () => readonly string[];
   readonly onRegression: (title: string) => void;
   readonly onProgress: (text: string) => void;
 }
@@ -152,7 +155,8 @@ export class Trials {
   private open(finder: Side, failure: Repeatable): Suspect {
     const finding = failure.finding!;
     const { builds, plan, planFile } = finding;
-    const compared = builds ?? untried;
+    const isShared = this.options.sharedCrashes?.().includes(finding.signature);
+    const compared = builds ?? (isShared ? inBoth : untried);
     const suspect: Suspect = { origin: finder, finder, failure, finding, compared };
     // An accepted failure is not worth repeating a whole search, or asking the baseline twice.
     const isSpared = (planFile && !plan) || has(this.results.baseline, finding);

@@ -7,7 +7,7 @@ import type { Part, Recording, StoredPart, StoredRecord } from '../../suites/rec
 import { partsOf } from '../../suites/record/parts';
 import { rowsPart } from '../../suites/record/parts/rows';
 import { forEachPart, Recorder } from '../../suites/record/recorder';
-import { mergedRuns } from '../../suites/record/recordFile';
+import { mergedRuns } from '../../suites/record/stored/mergedRuns';
 import { resultsOfRecords, type RecordResults } from '../../suites/record/results';
 import { buildOf, type Build } from '../build';
 import { makeTarget, type TargetChoice } from '../../cluster/targets/makeTarget';
@@ -20,6 +20,7 @@ export interface ValidationOptions extends BuildOptions {
   readonly target: TargetChoice;
   readonly failsOnChange: boolean;
   readonly onProgress: (text: string) => void;
+  readonly onChange: (line: string) => void;
 }
 
 export interface Validation {
@@ -61,7 +62,8 @@ export async function validateWithBaseline(
   });
   await using build = validatedBuild(options.target, signal);
   await using otherBuild = validatedBuild(other, signal);
-  const target = new Recorder(build, placeOf('target'), await build.open(placeOf('target-plans')));
+  const own = await build.open(placeOf('target-plans'));
+  const target = new Recorder(build, placeOf('target'), own);
   const opened = await otherBuild.open(placeOf('baseline-plans')).catch(blameBaseline(signal));
   const baseline = new Recorder(otherBuild, placeOf('baseline'), opened);
   const compared = await compareRecords({
@@ -70,11 +72,19 @@ export async function validateWithBaseline(
     target,
     baseline,
     machine: thisMachine(),
+    stores: { target: own.report, baseline: opened.report },
+  });
+  // The table comes last, and the changes before a Ctrl-C must not be lost with it.
+  const validated = await tableOf(target, signal).catch((error: Error): Validated => {
+    if (!signal.aborted) throw error;
+    const { name, version = '' } = own.report;
+    const table = { target: name, version, profile, findings: [], incidents: [] };
+    return { table: { ...table, stopReason: error.message }, outcomes: new Map(), incidents: [] };
   });
   return {
-    validated: await tableOf(target, signal),
+    validated,
     compared: resultsOfRecords(compared, options),
-    baseline: { target: opened.report, table: (await baseline.first(rowsPart)).validated?.table },
+    baseline: { target: opened.report, table: (await baseline.first(rowsPart)).table },
   };
 }
 
@@ -88,6 +98,7 @@ export async function validateWithRecord(
   const target = new Recorder(build, options);
   options.onProgress('making the table');
   const validated = await tableOf(target, signal);
+  const store = { name: validated.table.target, version: validated.table.version };
   const compared = await compareRecords({
     ...options,
     parts,
@@ -95,12 +106,16 @@ export async function validateWithRecord(
     baseline,
     machine: thisMachine(),
     checksTable: true,
+    stores: { target: store, baseline: store },
   });
   return { validated, compared: resultsOfRecords(compared, options) };
 }
 
-/** Runs each part twice, to mark the facts that vary. */
-export async function validateAndRecord(options: ValidationOptions): Promise<Validation> {
+/** Runs each part twice, to mark the facts that vary. The result replaces the `earlier` record. */
+export async function validateAndRecord(
+  options: ValidationOptions,
+  earlier: StoredRecord | undefined,
+): Promise<Validation> {
   const { profile, signal, onProgress } = options;
   const parts = partsOf(options.target, profile);
   await using build = validatedBuild(options.target, signal);
@@ -120,7 +135,10 @@ export async function validateAndRecord(options: ValidationOptions): Promise<Val
   return {
     validated,
     record: new Map(
-      parts.map((part): [string, StoredPart] => [part.name, mergedRuns(runs.get(part)!)]),
+      parts.map((part): [string, StoredPart] => [
+        part.name,
+        mergedRuns(runs.get(part)!, earlier?.get(part.name)),
+      ]),
     ),
   };
 }

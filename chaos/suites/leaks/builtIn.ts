@@ -17,6 +17,10 @@ export interface LeakScope {
   readonly scripts: readonly Script[];
   /** Whether it also has the record's calls, the faults and the proxy. */
   readonly isBroad: boolean;
+  /** Whether it has the quick calls of the record, even if it is not broad. Default false. */
+  readonly hasCalls?: boolean;
+  /** Returns what runs in place of a round trip at some processes. Default: itself. */
+  readonly adapt?: (trip: RoundTrip, processes: readonly Member[]) => readonly RoundTrip[];
   /** A leak on a common path shows in every round trip, and each proof takes many seconds. */
   readonly leaksMax: number;
 }
@@ -63,7 +67,7 @@ async function proxyFor(
 /** It replaces all keys, leases and users of the cluster. */
 export async function findLeaks(
   stage: Stage,
-  { scripts, isBroad, leaksMax }: LeakScope,
+  { scripts, isBroad, hasCalls = isBroad, leaksMax, adapt = (trip) => [trip] }: LeakScope,
   hasShortLog: boolean,
 ): Promise<LeakOutcome> {
   if (stage.cluster.description.target === 'endpoints')
@@ -82,7 +86,7 @@ export async function findLeaks(
   try {
     await ageRevisions(admin).catch(unlessUnsupported);
     const calls = await CallTrips.create(admin);
-    const ofCalls = isBroad ? await calls.scripts() : [];
+    const ofCalls = hasCalls ? await calls.scripts() : [];
     const supported = ofCalls.filter(({ proofCount }) => !proofCount);
     for (const script of scripts)
       if (await isRoundTrip(script, admin).catch(unlessUnsupported)) supported.push(script);
@@ -105,7 +109,9 @@ export async function findLeaks(
     // A store may hold on to its log after a slow call, so no round trip with many writes follows.
     const slowCalls = ofCalls.filter(({ proofCount }) => proofCount).flatMap(tripsOf);
     const slow = isBroad ? new FaultTrips(stage, sampler, ports).around(slowCalls) : [];
-    const trips = [...supported.flatMap(tripsOf), ...slow];
+    const trips = [...supported.flatMap(tripsOf), ...slow].flatMap((trip) =>
+      adapt(trip, [...sampler.processes.values()]),
+    );
     const leftOut = scripts.filter((script) => !supported.includes(script)).map(({ id }) => id);
     const outcome = await outcomeOf(sampler, trips, leaksMax, leftOut);
     return { ...outcome, doubt: outcome.doubt ?? proxyFailure };

@@ -23,7 +23,10 @@ export const leakCheck = defineCheck({
 });
 
 export interface LeakOutcome {
-  readonly findings: readonly (ProvenFinding & { readonly lines: readonly string[] })[];
+  readonly findings: readonly (ProvenFinding & {
+    readonly lines: readonly string[];
+    readonly tripId: string;
+  })[];
   readonly counts: Readonly<Record<string, number>>;
   /** How small a leak would have shown. It completes "passed with". */
   readonly limits: string;
@@ -136,6 +139,7 @@ function describeLeak({ trip, rounds, proof }: Leak): LeakOutcome['findings'][nu
   const signature = `leak:${trip.id}${role === 'proxy' ? '@proxy' : ''}`;
   const amount = amountText(quantity, growthOf(quantity) / last.count);
   return {
+    tripId: trip.id,
     finding: findingOf(leakCheck, {
       title: `${subject} ${amount} for each ${trip.what}`,
       observed: [...sites.slice(0, 1), observed].join('; '),

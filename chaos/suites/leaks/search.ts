@@ -25,6 +25,8 @@ export interface RoundTrip {
    * slow one does, runs alone and without a warm-up.
    */
   readonly proofCount?: number;
+  /** Set if an earlier search has proven its leak. It then runs alone, and need only grow again. */
+  readonly isProven?: boolean;
   /** What each repetition must add to the store. Default nothing. */
   readonly allowance?: Amounts;
   readonly repeat: (count: number) => Promise<unknown>;
@@ -108,7 +110,7 @@ export class LeakSearch {
     this.last = await this.sampler.sample(settleMs.proof);
     let total = 0;
     const groupOf = (trip: RoundTrip): unknown =>
-      trip.proofCount ? trip : Math.floor((total += trip.count) / GROUP_COUNT);
+      trip.proofCount || trip.isProven ? trip : Math.floor((total += trip.count) / GROUP_COUNT);
     for (const group of groupBy(trips, groupOf).values()) {
       await this.examine(group);
       this.doneShare += group.length / trips.length;
@@ -137,7 +139,7 @@ export class LeakSearch {
       if (isQuiet(round, 'limit')) return this.pass([trip], round, scale);
       rounds.push(round);
       const steady = provenBy(rounds);
-      if (steady.some(({ at }) => this.isProvenSite(rounds, at)))
+      if (steady.some(({ at }) => trip.isProven || this.isProvenSite(rounds, at)))
         return void this.leaks.push({ trip, rounds, proof: steady });
       const isBeyondCaches = ({ quantity, growth }: Change): boolean =>
         totalOf(rounds) >= proofCount || growth > (cacheMax[quantity] ?? Infinity);

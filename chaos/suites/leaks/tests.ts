@@ -9,7 +9,7 @@ import { leakCheck, resultsOf, type LeakOutcome } from './outcome';
 import type { Script } from './scripts';
 import { leftWhileCompacted, unreadStreams } from './watchScripts';
 
-const clusterOptions: TargetOptions = {
+export const clusterOptions: TargetOptions = {
   profiling: true,
   cheapStarts: true,
   oneCore: true,

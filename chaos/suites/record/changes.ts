@@ -1,16 +1,22 @@
-/** Gathers the confirmed differences into changes, and gives each the name that accepts it. */
-import { crc32 } from 'node:zlib';
-
+/**
+ * Gathers the confirmed differences into changes, with what hurts most first.
+ *
+ * Invariant: the facts of a change have one field of one message that changed in the same way.
+ */
+import type { Finding } from '../../../models';
 import { withSteps } from '../../../reports';
 import type { Trial } from '../../../reports/result/changes';
-import { addTo, groupBy } from '../../../src/base/helpers/lists';
+import { groupBy } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
 import type { Compared } from '../../plans/triage/compareBuilds';
-import { trialOf } from '../../plans/triage/sides';
+import { trialOf, type Side } from '../../plans/triage/sides';
+import { callIn } from './calls/call';
 import { callers } from './calls/settings';
-import { fieldsThatDiffer, isOfOutcome, type Difference } from './differences';
-import { keyOf, crashLocationOf, type Seen } from './facts';
-import { describeDifference, predicateOf, titleOf } from './notes';
+import { fieldsThatDiffer, isOfOutcome, LISTED, type Difference } from './differences';
+import { describeDifference, exampleOf } from './examples';
+import { crashLocationOf, factKinds, keyOf } from './facts';
+import { checksumOf, checksumOfFact, signatureOf } from './names';
+import { predicateOf, titleOf } from './titles';
 
 export interface Decided extends Difference {
   /** Absent if an earlier part has confirmed the same change. */
@@ -19,113 +25,144 @@ export interface Decided extends Difference {
 
 export interface Change {
   readonly signature: string;
+  /** The name of the wider change under which earlier releases listed it, if there is one. */
+  readonly formerSignature?: string | undefined;
   readonly title: string;
+  /** Its simplest request, with the old and the new response. Empty if that must stay private. */
+  readonly example: readonly string[];
   /** Some of its facts, or the trace of a crash. */
   readonly lines: readonly string[];
   /** Its confirmed differences, the simplest first. */
   readonly differences: readonly [Decided, ...Decided[]];
   /** A checksum of each fact that has changed in this direction, with its new value. */
   readonly facts: readonly string[];
+  /** Whether only requests that no correct client sends have changed. */
+  readonly isMalformed: boolean;
   /** Absent if it is neither a failure nor a fix. */
   readonly trial?: Trial | undefined;
   /** For a row: the failing change that probably explains it. */
   readonly partOf?: Change | undefined;
 }
 
+/** Says whether a report may name the request behind a failure of one build. */
+export type MayDisclose = (finding: Finding, side: Side) => boolean;
+
+type Same = readonly Decided[];
+
 const LINES_MAX = 12;
-/** If this many calls change with one login, way or state, then that is what has changed. */
+/** If this many calls lose one outcome with a login, way or state, then that is what has changed. */
 const SWEEPING_CALLS_MIN = 10;
 
-export function changesOf(decided: readonly Decided[]): readonly Change[] {
+export function changesOf(decided: Same, mayDisclose: MayDisclose): readonly Change[] {
   const isStillThere = ({ direction, cause }: Decided): boolean =>
     direction === 'better' &&
     decided.some((one) => one.cause === cause && one.direction !== 'better');
-  const groups = byCause(withLeasesJoined(decided).filter((one) => !isStillThere(one))).map(
-    simplestFirst,
-  );
+  const open = decided.filter((one) => !isStillThere(one));
+  const groups = [...groupBy(open, ({ cause }) => cause).values()]
+    .filter((group) => group.some(({ compared }) => compared))
+    .map(simplestFirst);
+  const changes = withFieldsJoined(withCallsJoined(groups, decided))
+    .map((group) => changeOf(simplestFirst(group), mayDisclose))
+    .sort((a, b) => compareRanks(harmOf(a), harmOf(b)));
+  const named = changes.map((change) => withOwnName(change, changes));
+  return named.map((change) => ({ ...change, partOf: explanationOf(change, named) }));
+}
+
+export function isOfVersion({ fact, field }: Difference): boolean {
+  return fact.subject === 'Status' && field === 'version';
+}
+
+/** Calls share an entry if their statuses or their effects have changed alike in one setting. */
+function withCallsJoined(groups: readonly Same[], decided: Same): readonly Same[] {
   const confirmed = groupBy(
     decided.filter(({ compared }) => compared),
     circumstanceOf,
   );
-  const merged = groupBy(groups, (group) => {
+  const joined = groupBy(groups, (group) => {
+    const { fact, before, field } = group[0]!;
+    const { kind, conditions = [], seen } = fact;
     const circumstance = circumstanceOf(group[0]!);
-    const calls = new Set(confirmed.get(circumstance)!.map(({ fact }) => fact.subject));
+    const calls = new Set(confirmed.get(circumstance)!.map((one) => one.fact.subject));
     if (circumstance !== '' && calls.size >= SWEEPING_CALLS_MIN) return circumstance;
-    return sharedLineOf(confirmedIn(group)) ?? group;
+    if (field.startsWith('after.') && conditions.length > 0) return [field, ...conditions].join();
+    const [was, is] = [before['outcome'], seen['outcome']];
+    if (kind !== 'call' || (was === 'denied') === (is === 'denied')) return group;
+    return [was, is].includes('served')
+      ? predicateOf(confirmedIn(group))
+      : [is, ...conditions].join();
   });
-  const changes = [...merged.values()].map((same) => changeOf(same.flat()));
-  return changes.map((change) => ({ ...change, partOf: explanationOf(change, changes) }));
+  return [...joined.values()].map((same) => simplestFirst(same.flat()));
 }
 
-/** Returns the conditions of a changed outcome, other than its caller. */
+/** Returns the former outcome of a call, and its conditions other than the caller. */
 function circumstanceOf(one: Decided): string {
-  const { conditions = [] } = one.fact;
   const allCallers = Object.values<string>(callers);
-  return isOfOutcome(one) ? conditions.filter((text) => !allCallers.includes(text)).join() : '';
+  const conditions = one.fact.conditions?.filter((text) => !allCallers.includes(text)) ?? [];
+  const isSweeping = isOfOutcome(one) && conditions.length > 0;
+  return isSweeping ? [one.before['outcome'], ...conditions].join() : '';
 }
 
-/** If only one build grants leases, the calls of the other find keys without them. */
-function withLeasesJoined(decided: readonly Decided[]): readonly Decided[] {
-  const grant = decided.find((one) => keyOf(one.fact) === 'LeaseGrant|' && one.field === 'outcome');
-  return decided.map((one) =>
-    grant && one.fact.kind === 'call' && /leases?\b|^after\./.test(one.field)
-      ? { ...one, cause: grant.cause }
-      : one,
+/** A field that changes only together with another, and has the same example, needs no entry. */
+function withFieldsJoined(groups: readonly Same[]): readonly Same[] {
+  const factsOf = new Map(groups.map((group) => [group, new Set(group.map(({ fact }) => fact))]));
+  const largestFirst = groups.toSorted((a, b) => factsOf.get(b)!.size - factsOf.get(a)!.size);
+  const mayJoin = ([first]: Same): boolean =>
+    ['call', 'counter', 'allocation'].includes(first!.fact.kind) && !isOfVersion(first!);
+  const hostOf = (group: Same): Same =>
+    largestFirst.find(
+      (host) =>
+        mayJoin(host) &&
+        host[0]!.fact === group[0]!.fact &&
+        (host[0]!.direction === 'worse' || group[0]!.direction !== 'worse') &&
+        group.every(({ fact }) => factsOf.get(host)!.has(fact)),
+    )!;
+  const joined = groupBy(groups, (group) => (mayJoin(group) ? hostOf(group) : group));
+  return [...joined.values()].map((same) => same.flat());
+}
+
+/** Only a boundary is malformed because the baseline rejects it. */
+function isMalformed({ fact, before }: Difference): boolean {
+  const kind = fact.kind === 'call' && callIn(fact)?.kind;
+  return (
+    kind === 'malformed' ||
+    (kind === 'boundary' &&
+      before['code'] === 'invalidArgument' &&
+      before['outcome'] === 'rejected')
   );
 }
 
-/** Calls share a line if their permissions, or their effects in one setting, have changed alike. */
-function sharedLineOf(group: Change['differences']): string | undefined {
-  const [{ fact, before, field }] = group;
-  const { kind, conditions = [], seen } = fact;
-  const [was, is] = [before['outcome'], seen['outcome']];
-  if (field.startsWith('after.') && conditions.length > 0) return [field, ...conditions].join();
-  if (kind !== 'call' || (was === 'denied') === (is === 'denied')) return undefined;
-  return [was, is].includes('served') ? predicateOf(group) : [is, ...conditions].join();
+type Ranks = readonly (number | boolean)[];
+
+function compareRanks(a: Ranks, b: Ranks): number {
+  return a.map((rank, i) => Number(rank) - Number(b[i])).find(Boolean) ?? 0;
 }
 
-/** The fields that differ in one response have one cause, except for the ids in its header. */
-function byCause(decided: readonly Decided[]): readonly (readonly Decided[])[] {
-  const groups = new Map<string, Decided[]>();
-  const leaders = new Map<string, string>();
-  const isJoined = ({ fact, cause }: Decided): boolean =>
-    fact.kind === 'call' && !/^header\.(?!revision)/.test(cause);
-  for (const same of groupBy(decided, (one) => (isJoined(one) ? one.fact : one)).values()) {
-    const leader = same.map(({ cause }) => leaders.get(cause)).find(Boolean) ?? same[0]!.cause;
-    for (const one of same) {
-      if (!leaders.has(one.cause)) leaders.set(one.cause, leader);
-      addTo(groups, leader, one);
-    }
-  }
-  return [...groups.values()].filter((group) => group.some(({ compared }) => compared));
+function harmOf({ differences: [{ direction, fact, cause }] }: Change): Ranks {
+  const kind = factKinds.indexOf(cause === LISTED ? 'metric' : fact.kind);
+  return [direction !== 'worse', kind, fact.step !== undefined];
 }
 
-function simplestFirst(group: readonly Decided[]): readonly Decided[] {
-  const ranksOf = ({
-    compared,
-    direction,
-    fact,
-    field,
-  }: Decided): readonly (number | boolean)[] => [
-    compared === undefined,
-    direction !== 'worse' || compared?.outcome === 'both',
-    compared?.outcome !== 'only',
-    fact.step !== undefined,
-    fact.conditions?.length ?? 0,
-    fact.form ? fact.form.split(/[. ]/).length : 0,
-    field.includes('header.'),
-    field.split('.').length,
-  ];
-  return group.toSorted(
-    (a, b) =>
-      ranksOf(a)
-        .map((rank, i) => Number(rank) - Number(ranksOf(b)[i]))
-        .find(Boolean) ?? 0,
-  );
+function simplestFirst(group: Same): Same {
+  const ranksOf = (one: Decided): Ranks => {
+    const { compared, direction, fact, field } = one;
+    return [
+      compared === undefined,
+      direction !== 'worse' || compared?.outcome === 'both',
+      compared?.outcome !== 'only',
+      isMalformed(one),
+      fact.step !== undefined,
+      fact.conditions?.length ?? 0,
+      fact.form ? fact.form.split(/[. ]/).length : 0,
+      field.includes('header.'),
+      field.split('.').length,
+    ];
+  };
+  const ranked = group.map((one) => ({ one, ranks: ranksOf(one) }));
+  return ranked.sort((a, b) => compareRanks(a.ranks, b.ranks)).map(({ one }) => one);
 }
 
 /** A title claims only what was confirmed, and leads with what fails the run. */
-function confirmedIn(group: readonly Decided[]): Change['differences'] {
+function confirmedIn(group: Same): Change['differences'] {
   const [first, ...others] = group;
   const isAlike = ({ compared, direction }: Decided): boolean =>
     compared !== undefined &&
@@ -134,31 +171,55 @@ function confirmedIn(group: readonly Decided[]): Change['differences'] {
   return [first!, ...others.filter(isAlike)];
 }
 
-function changeOf(group: readonly Decided[]): Change {
-  const differences = confirmedIn(simplestFirst(group));
+function changeOf(group: Same, mayDisclose: MayDisclose): Change {
+  const differences = confirmedIn(group);
   const [{ compared, direction, incident, fact }] = differences;
-  const named = { signature: signatureOf(differences), title: titleOf(differences) };
+  const side = direction === 'better' ? 'baseline' : 'target';
+  const isPrivate = incident !== undefined && !mayDisclose(incident.finding, side);
+  const named = { signature: signatureOf(differences), title: titleOf(differences, isPrivate) };
   const texts = [...new Set(group.map(describeDifference))];
   const rest =
     texts.length > LINES_MAX ? [`and ${counted(texts.length - LINES_MAX, 'more difference')}`] : [];
   const change = {
     ...named,
     differences,
+    example: isPrivate ? [] : exampleOf(differences, group),
     facts: [...new Set(group.filter((one) => one.direction === direction).map(checksumOfFact))],
+    isMalformed: group.every((one) => one.direction !== direction || isMalformed(one)),
     lines:
       (incident && withSteps(incident.lines).lines) ??
       (fact.kind === 'crash' ? [] : [...texts.slice(0, LINES_MAX), ...rest]),
   };
   if (direction === 'neutral') return change;
-  if (direction !== 'better') return { ...change, trial: trialOf(named, 'target', compared!) };
+  if (direction !== 'better') return { ...change, trial: trialOf(named, side, compared!) };
   const [own, other] = [compared!.other, compared!.own].map(({ runs, failures }) => ({
     runs,
     failures: runs - failures,
   }));
-  return {
-    ...change,
-    trial: trialOf(named, 'baseline', { outcome: 'only', own: own!, other: other! }),
-  };
+  return { ...change, trial: trialOf(named, side, { outcome: 'only', own: own!, other: other! }) };
+}
+
+/** Earlier releases joined the fields of one response, and all fields with the same last name. */
+function withOwnName(change: Change, changes: readonly Change[]): Change {
+  const { signature, differences } = change;
+  const [own] = differences;
+  const marksOf = (all: Same): readonly string[] =>
+    all.flatMap((one) =>
+      one.fact.kind === 'call' && !isOfOutcome(one)
+        ? [keyOf(one.fact), one.field.split('.').at(-1)!]
+        : [],
+    );
+  const marks = new Set(marksOf(differences));
+  const wider = changes.find(
+    (other) =>
+      other.signature === signature ||
+      (other.differences[0].direction === own.direction &&
+        marksOf(other.differences).some((mark) => marks.has(mark))),
+  )!;
+  if (wider === change) return change;
+  const isTaken = changes.find((other) => other.signature === signature) !== change;
+  const suffix = isTaken ? `:${checksumOf(own.cause)}` : '';
+  return { ...change, signature: signature + suffix, formerSignature: wider.signature };
 }
 
 function explanationOf(
@@ -180,60 +241,4 @@ function explanationOf(
   return changes.find(
     ({ trial, differences }) => trial?.outcome === 'regression' && differences.some(explains),
   );
-}
-
-/** A change of several things gets their checksum, since older entries list no facts. */
-function signatureOf(differences: Change['differences']): string {
-  const [first] = differences;
-  const { kind } = first.fact;
-  const isList = kind === 'metric' || kind === 'flag';
-  const things = [
-    ...new Set(differences.map(({ fact, field }) => (isList ? field : fact.subject))),
-  ].sort();
-  const isCounted =
-    things.length > 1 &&
-    kind !== 'crash' &&
-    (kind !== 'call' || (first.direction === 'worse' && isOfOutcome(first)));
-  return nameOf(first) + (isCounted ? `+${checksumOf(things.join())}` : '');
-}
-
-/** An entry may list hundreds of these, so they are short. */
-function checksumOfFact({ fact, field }: Difference): string {
-  return crc32([keyOf(fact), field, fact.seen[field]].join())
-    .toString(36)
-    .slice(-5);
-}
-
-export function checksumOf(text: string): string {
-  return crc32(text).toString(16).padStart(8, '0');
-}
-
-function nameOf(difference: Difference): string {
-  const { fact, before, field, cause, direction, incident } = difference;
-  const { kind, subject, form = '', seen: now } = fact;
-  if (kind === 'crash') return incident?.finding.signature ?? cause;
-  if (kind === 'row') return direction === 'neutral' ? `rows:${field}` : subject;
-  if (kind !== 'call' || !/^\w+$/.test(subject))
-    return [kind, ...(kind === 'metric' || kind === 'flag' ? [] : [subject]), form || field]
-      .map((text) => text.match(/\w+/g)!.join('-'))
-      .join(':');
-  // The names below are older than records, and known.yaml files have them.
-  if (field === 'error') return `error:${wordsOf(before)}:${wordsOf(now)}`;
-  if (field.startsWith('after.')) return `${subject}.${field}`;
-  if (!isOfOutcome(difference))
-    return [subject, ...field.split('.')]
-      .slice(-2)
-      .join('.')
-      .replace(/^response(?=[A-Z])/, '');
-  if ([before, now].some(({ code }) => code === 'unimplemented')) return `${subject}:unimplemented`;
-  const names = [before, now].map((seen) =>
-    seen['code'] ? `${seen['code']}-${wordsOf(seen)}` : seen['outcome']!.replace(' ', '-'),
-  );
-  return [names.includes('served') ? subject : 'error', ...names].join(':');
-}
-
-/** Returns the first words of an error, without the values that it quotes. */
-function wordsOf({ error = '' }: Seen): string {
-  const words = error.replaceAll(/"[^"]*"|\b(?:N|REDACTED)\b/g, '').match(/\b[a-z]+\b/gi) ?? [];
-  return words.slice(0, 8).join('-');
 }

@@ -4,7 +4,9 @@ import { Random } from '../../time/random';
 import { MachineBusy } from '../../time/clock';
 import { callers, ways } from './calls/settings';
 import type { Fact, Seen } from './facts';
-import { parseRecord, recordText } from './recordFile';
+import { UNLISTED } from './parts/flags';
+import { parseRecord } from './stored/read';
+import { recordText } from './stored/write';
 import {
   always,
   call,
@@ -79,28 +81,24 @@ describe('one change is one line', () => {
       { 'sync member/snap': 'x' },
       'During defragmentation, a member now syncs member/snap',
     ],
-    ['metric', '/metrics', { a: 'gauge{}', b: 'gauge{}' }, {}, 'The metrics a and b are gone'],
+    ['metric', '/metrics', { a: 'gauge{}', b: 'gauge{}' }, {}, 'Removed metrics: a, b'],
     [
       'flag',
       '--help',
       { '--max-wals': "'5'" },
       { '--max-wals': "'1'" },
-      'The flag --max-wals now defaults to "1" instead of "5"',
+      'The flag --max-wals has another default in the help',
     ],
+    ['call', 'Status', { version: '2' }, { version: '1' }, 'Status returns a lower version'],
+    ['call', 'Put', rejected, served, 'Put is now served'],
     [
-      'call',
-      'Status',
-      { version: '2' },
-      { version: '1' },
-      'Status now returns version "1" instead of "2"',
+      'flag',
+      '--help',
+      { '--max-wals': "'5'" },
+      { '--max-wals': UNLISTED },
+      'The help no longer lists --max-wals, which the build still accepts',
     ],
-    [
-      'call',
-      'Put',
-      rejected,
-      served,
-      'Put is now served, and was rejected (internal: out of sync)',
-    ],
+    ['call', 'Watch', { 'empty.header': '{}' }, {}, 'Watch no longer returns empty.header'],
     ['upgrade', 'rollback', served, rejected, 'A rollback to the baseline fails: out of sync'],
   ])('that fails only on request, for a %s of %s', async (kind, subject, was, is, line) => {
     const builds = [
@@ -134,9 +132,7 @@ describe('one change is one line', () => {
       build(rejected, row({ result: 'unsupported', Put: 'b' }, [rejected.error])),
       { names: ['a', 'b', 'rows'] },
     );
-    expect(lines).toEqual([
-      'Regressions: Put is now rejected (internal: out of sync) (explains 1 other failure)',
-    ]);
+    expect(lines).toEqual(['Regressions: Put is now rejected (explains 1 other failure)']);
     expect(parts.filter((part) => part === 'b')).toHaveLength(2);
   });
 
@@ -271,6 +267,31 @@ describe('a stored record', () => {
     ]);
   });
 
+  it('of format 1 is not compared in the details that it lacks', async () => {
+    const text = [
+      { format: 'raft-crucible record 1' },
+      { part: 'a', signatures: [] },
+      ['Put', [], [''], served],
+      { end: true },
+    ];
+    const old = text.map((line) => JSON.stringify(line)).join('\n');
+    const detailed = { ...served, 'http.status': '200' };
+    expect((await compare(old, always(call('Put', detailed)))).lines).toEqual([]);
+    expect((await compare(old, always(call('Put', { ...detailed, x: '1' })))).lines).toHaveLength(
+      1,
+    );
+    const own = await storedText(always(call('Put', served)));
+    expect((await compare(own, always(call('Put', detailed)))).lines).toHaveLength(1);
+  });
+
+  it('knows a panic by the signature that an earlier release gave it', async () => {
+    const text = (await storedText(crashing())).replace(/crash:[^"]+/, 'crash:kv.sort@00000000');
+    const formerly = ['crash:kv.sort@00000000-11111111'];
+    expect((await compare(text, crashing('main.serve', formerly))).lines).toEqual([
+      'In both builds: A member crashed in kv.sort',
+    ]);
+  });
+
   it('says which parts it lacks', async () => {
     const text = await storedText(surviving);
     const { lines, doubt } = await compare(text, surviving, { names: ['a', 'b'] });
@@ -290,6 +311,6 @@ describe('a stored record', () => {
     expect(recordText(parseRecord(text.replaceAll('\n', '\r\n')))).toBe(text);
     for (let length = 0; length < text.length - 1; length++)
       expect(() => parseRecord(text.slice(0, length))).toThrow(/format|end/);
-    expect(() => parseRecord(text.replace('["Put"', '<<<<<<< HEAD\n["Put"'))).toThrow('line 3');
+    expect(() => parseRecord(text.replace('[["Put"', '<<<<<<< HEAD\n[["Put"'))).toThrow('line 3');
   });
 });

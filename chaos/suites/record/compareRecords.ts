@@ -3,6 +3,8 @@
  *
  * Invariant: a change is listed only once a difference with its cause has recurred on new clusters.
  */
+import type { TestedStore } from '../../../reports/defects/upstream';
+import { isWithheld } from '../../../reports/verdict/vulnerability';
 import { isFailedRow } from '../../../reports/result/apiRows';
 import type { RecordSummary } from '../../../reports/result/changes';
 import { groupBy } from '../../../src/base/helpers/lists';
@@ -10,18 +12,22 @@ import { counted } from '../../../src/base/helpers/words';
 import {
   compareBuilds,
   hasRecurred,
+  inBoth,
   type Compared,
   type Role,
   type Tallies,
 } from '../../plans/triage/compareBuilds';
+import type { Pair } from '../../plans/triage/sides';
 import { ConcurrencyLimiter } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
 import { settleAll } from '../../time/wait';
-import { changesOf, type Change, type Decided } from './changes';
+import { loadCache, saveCache } from './stored/cache';
+import { changesOf, isOfVersion, type Change, type Decided } from './changes';
 import { differencesOf, isOfData, untilDivergence, type Difference } from './differences';
 import { keyOf, Recording, VARIES, type Part, type StoredPart, type StoredRecord } from './facts';
+import { flagsPart, HELP } from './parts/flags';
+import { rollsIn, UPGRADE } from './parts/upgrade';
 import { forEachPart, Recorder } from './recorder';
-import { noRuns } from '../../plans/triage/rates';
 
 export interface RecordOptions {
   readonly parts: readonly Part[];
@@ -32,7 +38,11 @@ export interface RecordOptions {
   readonly checksTable?: boolean;
   /** Whether a part that is not essential may still start. Default: each may. */
   readonly hasTime?: () => boolean;
+  /** The builds, whose known defects say which crashes are public. Default: none is. */
+  readonly stores?: Pair<TestedStore>;
   readonly onProgress: (text: string) => void;
+  /** Gets a line for each change, as soon as that is confirmed. */
+  readonly onChange?: (line: string) => void;
 }
 
 export interface ComparedRecords {
@@ -63,6 +73,18 @@ function provesItself({ fact: { kind, seen }, before, field }: Difference): bool
   return kind === 'crash' || isLetIn || (field === 'result' && seen['result'] === 'wrong');
 }
 
+/** Tells each build which flags the other has, so that neither gets one that the other lacks. */
+async function shareFlags(target: Recorder, baseline: Recorder | StoredRecord): Promise<void> {
+  if (!(baseline instanceof Recorder)) {
+    target.otherFlags = baseline.get(flagsPart.name)?.facts.get(`${HELP}|`)?.seen;
+    return;
+  }
+  // A build may accept a flag that only the help of the other lists, so each asks after the other.
+  baseline.otherFlags = await target.flags();
+  target.otherFlags = await baseline.flags();
+  baseline.otherFlags = await target.flags();
+}
+
 function topicOf({ fact, cause, direction, field }: Difference): string {
   return [fact.subject, cause, direction, fact.kind === 'metric' && field].join();
 }
@@ -72,6 +94,9 @@ class RecordComparison {
   private readonly skipped: string[] = [];
   private readonly varying = new Set<string>();
   private readonly turns: ConcurrencyLimiter;
+  /** The differences of the parts that are done, and the causes that were announced. */
+  private readonly decided: Decided[] = [];
+  private readonly announced = new Set<string>();
   private factCount = 0;
   private doubt: string | undefined;
 
@@ -84,39 +109,70 @@ class RecordComparison {
   }
 
   async run(): Promise<ComparedRecords> {
-    const { parts, baseline, machine, onProgress } = this.options;
+    const { parts, target, baseline, machine, onProgress } = this.options;
+    if (parts.includes(flagsPart)) await shareFlags(target, baseline);
+    const isLive = baseline instanceof Recorder;
+    const known = isLive ? loadCache(baseline) : baseline;
+    const cached = isLive ? parts.filter(({ name }) => known.has(name)).length : 0;
+    target.otherRecord = known;
     const recorded = new Map<Part, Recorded | undefined>();
     let next = 0;
-    const clusterCount = baseline instanceof Recorder ? 2 : 1;
-    await forEachPart(parts, { ...machine, clusterCount }, async (part) => {
+    const clusterCount = isLive && cached < parts.length / 2 ? 2 : 1;
+    const untilExamined = () => Promise.allSettled(this.examinations.map(({ done }) => done));
+    const work = async (part: Part): Promise<void> => {
       recorded.set(part, await this.record(part));
       onProgress(`recorded ${recorded.size} of ${parts.length} parts`);
       for (; recorded.has(parts[next]!); next++)
         this.follow(parts[next]!, recorded.get(parts[next]!));
-    }).finally(() => settleAll(this.examinations.map(({ done }) => done)));
+    };
+    await forEachPart(parts, { ...machine, clusterCount }, work, untilExamined).finally(
+      untilExamined,
+    );
     const decided = (await Promise.all(this.examinations.map(({ done }) => done))).flat();
+    // Today's target is often tomorrow's baseline.
+    if (isLive) for (const one of [target, baseline]) await saveCache(one, parts);
     const skipped = [...groupBy(this.skipped, String)].map(([reason, { length }]) => ({
       reason,
       count: length,
     }));
     const { factCount: facts, varying } = this;
     const omitted = parts.filter((part) => !recorded.get(part)).map(({ name }) => name);
-    const advice = baseline instanceof Recorder ? 'use more --minutes' : 'use --update-known';
-    if (omitted.length > 0 && baseline instanceof Recorder)
+    const advice = isLive ? 'use more --minutes' : 'use --update-known';
+    if (omitted.length > 0 && isLive)
       this.doubt ??= `${counted(omitted.length, 'part')} of the record had no time; ${advice}`;
     if (facts === 0 && parts.length > 0 && decided.length === 0)
       this.doubt ??= 'no fact was recorded on both builds';
+    const upgrade = await target.recorded(UPGRADE);
     return {
-      changes: changesOf(decided),
+      changes: this.announce(decided, true),
       summary: {
         parts: parts.length - omitted.length,
         facts,
         varying: varying.size,
         skipped: skipped.sort((a, b) => b.count - a.count),
         ...(omitted.length > 0 && { omitted: { parts: omitted, advice } }),
+        ...(cached > 0 && { cachedParts: cached }),
+        ...(upgrade && { rolls: rollsIn(upgrade) }),
       },
       doubt: this.doubt,
     };
+  }
+
+  /** Returns the changes, and announces the new ones. A later part may still refute a fix. */
+  private announce(decided: readonly Decided[], isFinal: boolean): readonly Change[] {
+    const { stores, onChange } = this.options;
+    const changes = changesOf(
+      decided,
+      (finding, side) => stores !== undefined && !isWithheld(finding, stores[side]),
+    );
+    for (const { title, trial, partOf, differences } of changes) {
+      const { outcome = 'changed' } = trial ?? {};
+      const isDue = ['changed', 'regression', isFinal && 'fixed'].includes(outcome) && !partOf;
+      if (!isDue || differences.some(({ cause }) => this.announced.has(cause))) continue;
+      for (const { cause } of differences) this.announced.add(cause);
+      if (!isOfVersion(differences[0])) onChange?.(`${outcome.toUpperCase()}: ${title}`);
+    }
+    return changes;
   }
 
   /** Returns nothing if there is no time for the part, or if a stored record lacks it. */
@@ -160,7 +216,7 @@ class RecordComparison {
     const topics = new Set(
       confirmed.flatMap((one) => [topicOf(one), topicOf({ ...one, direction: 'neutral' })]),
     );
-    const calls = confirmed.map(({ fact }) => fact.subject);
+    const calls = confirmed.flatMap(({ fact }) => (fact.kind === 'call' ? fact.subject : []));
     const isListed = (one: Difference): boolean => topics.has(topicOf(one));
     const isReportedElsewhere = ({ fact, field, direction }: Difference): boolean => {
       if (fact.kind === 'row' && calls.includes(field)) return true;
@@ -174,7 +230,10 @@ class RecordComparison {
       found.filter((one) => !isListed(one)),
     );
     this.count(part, [old, now]);
-    return [...untilDivergence(tried, () => true), ...found.filter(isListed)];
+    const own = [...untilDivergence(tried, () => true), ...found.filter(isListed)];
+    this.decided.push(...own);
+    if (tried.length > 0) this.announce(this.decided, false);
+    return own;
   }
 
   private count(part: Part, [old, now]: Recorded): void {
@@ -217,7 +276,7 @@ class RecordComparison {
       const isOld = one.direction === 'old';
       const compared: Compared =
         isOld && one.fact.kind === 'crash'
-          ? { outcome: 'both', own: noRuns, other: noRuns }
+          ? inBoth
           : await compareBuilds({
               again: async (role, number) => one.isShownIn(await rerun(role, number)),
               goesOn: (tallies) => this.goesOn(one, tallies),

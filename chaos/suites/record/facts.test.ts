@@ -1,12 +1,15 @@
 import { allRpcs, encodeJson } from '../../../src/api/schema';
 import { failure } from '../../../src/etcd/client/outcome';
+import type { WireCall } from '../../../src/etcd/client/wireTap';
 import { noteSecret } from '../../../src/base/runtime/secrets';
 import { metricsIn } from './calls/endpoints';
 import { formsOf } from './calls/forms';
-import { seenIn } from './observe';
+import { contentsOf, seenIn } from './observe';
 import { partsOf } from './parts';
 import { orderOf } from './parts/fileCalls';
-import { flagsIn } from './parts/flags';
+import { deprecatedIn, flagsIn } from './parts/flags';
+
+const refusal = { created: true, canceled: true };
 
 it.each([...allRpcs])(
   'the forms of %s have distinct names, and set every field',
@@ -53,6 +56,47 @@ it('a watch that is cancelled at its creation for lack of permission is denied',
   expect(seenIn({ rpc: 'Watch', messages })).toMatchObject({ outcome: 'denied' });
 });
 
+it.each<[string, Partial<WireCall>, Partial<WireCall>]>([
+  ['the header of a refusal', { messages: [{ ...refusal, header: {} }] }, { messages: [refusal] }],
+  ['a field of a refusal', { messages: [{ ...refusal, watchId: -1n }] }, { messages: [refusal] }],
+  [
+    'an empty message',
+    { messages: [{ events: [{ prevKv: {} }] }] },
+    { messages: [{ events: [{}] }] },
+  ],
+  [
+    'a response without events',
+    { messages: [{ created: true }, { header: { revision: 1n } }] },
+    { messages: [{ created: true, header: { revision: 1n } }] },
+  ],
+  [
+    'the status of the gateway',
+    { http: { status: 200, text: '{}' } },
+    { http: { status: 201, text: '{}' } },
+  ],
+  [
+    'a name in the gateway',
+    { http: { status: 200, text: '{"member_id":1}' } },
+    { http: { status: 200, text: '{"memberId":1}' } },
+  ],
+])('a fact keeps %s, although the contents that older records have are equal', (_, one, other) => {
+  const [a, b] = [one, other].map((own) => ({ rpc: 'Watch', messages: [{}], ...own }));
+  expect(seenIn(a!)).not.toEqual(seenIn(b!));
+  expect(Object.keys(contentsOf(a!)).sort()).toEqual(Object.keys(contentsOf(b!)).sort());
+});
+
+it('counters are recorded without durations, sizes and the runtime', () => {
+  const names = ['puts_total', 'sync_seconds', 'db_bytes', 'go_goroutines'];
+  const text = names.map((name) => `# TYPE ${name} gauge\n${name}{to="x"} 3\n`).join('');
+  expect(metricsIn(text).counts).toEqual({ 'puts_total{to="x"}': 3 });
+});
+
+it('a flag is deprecated only if its own paragraph says that it is', () => {
+  const help =
+    '  --a\n    Deprecated in v3.6.\n  --b\n    Will be deprecated.\n  --c\n    Good.\n\nProxy (Deprecated):\n';
+  expect(Object.keys(deprecatedIn(`Usage\n${help}`))).toEqual(['--a']);
+});
+
 it('a fact holds no secret, even where its text is cut', () => {
   noteSecret({ name: 'PASSWORD', value: 'Tr0ub4dor-77-horse' });
   for (let length = 130; length < 170; length++) {
@@ -67,10 +111,10 @@ it('a fact holds no secret, even where its text is cut', () => {
   }
 });
 
-it('metrics are recorded without their values', () => {
+it('metrics are recorded with their types and labels', () => {
   const text =
     '# HELP a x\n# TYPE a counter\na{to="x,y=\\"z\\"",code="1"} 3\n# TYPE b gauge\nb 1\n';
-  expect(metricsIn(text)).toEqual({ a: 'counter{code,to}', b: 'gauge{}' });
+  expect(metricsIn(text).types).toEqual({ a: 'counter{code,to}', b: 'gauge{}' });
 });
 
 it('flags are recorded with their defaults', () => {

@@ -5,8 +5,9 @@
  * stored records. Whoever changes what a part does or observes must rename what that affects.
  */
 import { findingKinds, findingOf } from '../../../models';
+import type { ApiTable } from '../../../reports';
 import type { OpenedBuild } from '../../plans/search/openBuild';
-import { crashesIn, crashFinding, crashOf, crashSignature } from '../../stage/checks/crash';
+import { crashesIn, crashFinding, crashOf, withoutCaller } from '../../stage/checks/crash';
 import type { Plan } from '../../plans/format/plan';
 import type { MakeCluster, ProvenFinding } from '../../stage';
 import { crashExcerpt } from '../../cluster/targets/logs/exitReason';
@@ -39,8 +40,22 @@ export interface StoredFact {
   readonly seen: Seen;
 }
 
+/** In the order in which their changes are listed. A `crash` stands for a hang or a leak too. */
+export const factKinds = [
+  'crash',
+  'upgrade',
+  'flag',
+  'call',
+  'certificate',
+  'row',
+  'files',
+  'metric',
+  'counter',
+  'allocation',
+] as const;
+
 export interface Fact extends StoredFact {
-  readonly kind: 'call' | 'row' | 'metric' | 'flag' | 'files' | 'certificate' | 'upgrade' | 'crash';
+  readonly kind: (typeof factKinds)[number];
   /** For a row: its title, the wrong row that it builds on, and the errors that it got. */
   readonly row?: {
     readonly title: string;
@@ -55,23 +70,27 @@ export function keyOf({ subject, form = '', conditions = [] }: StoredFact): stri
   return [subject, form, ...conditions].join('|');
 }
 
-/** A crash or a hang, with the subject that was being recorded, if that is known. */
+/** A crash, a hang or a leak, with the subject that was being recorded, if that is known. */
 export interface Incident extends ProvenFinding {
   readonly subject?: string | undefined;
+  /** The one request that has caused it, if that is known. */
+  readonly request?: Fact | undefined;
 }
 
 /** Returns an incident's signature without its caller, which a patch may change for one crash. */
-export function crashLocationOf({ finding: { crash, signature } }: Incident): string {
-  return crash?.caller ? crashSignature({ ...crash, caller: '' }, '') : signature;
+export function crashLocationOf({ finding }: Incident): string {
+  return withoutCaller(finding.signature);
 }
 
 /** What a stored record keeps of one part. */
 export interface StoredPart {
   readonly facts: ReadonlyMap<string, StoredFact>;
-  /** The testbeds of the incidents. */
+  /** The locations of the incidents. */
   readonly signatures: readonly string[];
   /** Why the part ended early, if it did. */
   readonly failure?: string | undefined;
+  /** Set for a record of format 1, whose facts have no details. */
+  readonly lacksDetails?: boolean;
 }
 
 export type StoredRecord = ReadonlyMap<string, StoredPart>;
@@ -89,6 +108,10 @@ export class Recording implements StoredPart {
   isInconclusive = false;
   /** The table, if the part has made one. */
   validated: Validated | undefined;
+  /** What a cache keeps of that table. */
+  table: ApiTable | undefined;
+  /** The flags that the part has asked for, and that the store has. */
+  readonly flags: string[] = [];
 
   get signatures(): readonly string[] {
     return this.incidents.map(crashLocationOf);
@@ -106,12 +129,12 @@ export class Recording implements StoredPart {
   }
 
   /** Adds the first crash of a cluster, and returns whether it has had one. */
-  addCrashOf(cluster: RunningCluster, action: string, subject?: string): boolean {
+  addCrashOf(cluster: RunningCluster, action: string, subject?: string, request?: Fact): boolean {
     const [exit] = crashesIn(cluster);
     if (exit === undefined) return false;
     const lines = [action, `the log of ${exit.member}:`, ...crashExcerpt(exit.logTail)];
     const finding = crashFinding(crashOf(exit), 'explore', subject ? { trigger: 'client' } : {});
-    this.incidents.push({ finding, lines, subject });
+    this.incidents.push({ finding, lines, subject, request });
     return true;
   }
 }
@@ -122,11 +145,17 @@ export interface PartContext {
   readonly open: () => Promise<OpenedBuild>;
   /** Makes the conformance table, or the rows with these ids. */
   readonly table: (only: readonly string[] | undefined) => Promise<Validated>;
+  /** Returns those flags that both builds of a comparison have, as this one spells them. */
+  readonly allowed: (flags: readonly string[]) => Promise<string[]>;
+  /** The flags of the other build or of the stored record, if they are known. */
+  readonly otherFlags?: Seen | undefined;
   readonly isKubernetes: boolean;
   readonly directory: string;
   readonly signal: AbortSignal;
   /** The facts that a rerun needs; for a crash, all of its subject. Default: all. */
   readonly only?: readonly Fact[] | undefined;
+  /** The incidents of this part that the other record has, or in a rerun the first run. */
+  readonly proven: readonly string[];
   /** The recording of the part that this one comes `after`. */
   readonly earlier?: Recording | undefined;
 }
@@ -136,7 +165,13 @@ export interface Part {
   readonly name: string;
   /** Whether a pass needs it even under a short deadline. Default false. */
   readonly isEssential?: boolean;
-  /** Set for an essential part whose time limits the load of others would exceed. */
+  /** Set for the parts that show most changes. They run before the others. */
+  readonly isLeading?: true;
+  /** Set if it takes so long that it must start early. */
+  readonly isLong?: true;
+  /** Set if its facts depend on the other build too, so that no cache may keep them. */
+  readonly needsBoth?: true;
+  /** Set for an essential part whose time limits the load of others would exceed. It runs last. */
   readonly isAlone?: true;
   /** An essential part whose recording this one reads. */
   readonly after?: Part;

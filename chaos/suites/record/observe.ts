@@ -4,6 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 
+import { fieldNames } from '../../../src/api/schema';
 import { counted } from '../../../src/base/helpers/words';
 import {
   denials,
@@ -37,6 +38,9 @@ const unorderedFields = ['members', 'leases', 'keys', 'alarms', 'errors'];
 /** Most values are shorter than this, and so than any secret or id that could be masked. */
 const SHORT_LENGTH = 6;
 const TEXT_LENGTH_MAX = 160;
+const CUT = '... (checksum ';
+/** The fields that `seenIn` has beyond `contentsOf`. Records of format 1 lack them. */
+export const DETAIL = /^(?:refusal|empty|eventless|http)\./;
 
 /** Removes secrets, and the paths, ports and random ids that a text may hold. */
 export function stableText(text: string): string {
@@ -47,10 +51,10 @@ export function stableText(text: string): string {
     .replaceAll(/\b(?!922337203685477)[\da-f]{12,20}\b/g, 'ID');
 }
 
-/** A long text is compared by its checksum. */
+/** A long text is compared and stored by its checksum. */
 export function abridged(text: string): string {
-  if (text.length <= TEXT_LENGTH_MAX) return text;
-  return `${text.slice(0, TEXT_LENGTH_MAX)}... (checksum ${crc32(text).toString(16)})`;
+  if (text.length <= TEXT_LENGTH_MAX || text.startsWith(CUT, TEXT_LENGTH_MAX)) return text;
+  return `${text.slice(0, TEXT_LENGTH_MAX)}${CUT}${crc32(text).toString(16)})`;
 }
 
 export function withoutNumbers(text: string): string {
@@ -64,29 +68,65 @@ export function outcomeOf(error: Pick<Failure, 'code' | 'reason'> | undefined): 
   return isUnsupported(error) ? 'unsupported' : 'rejected';
 }
 
+/** Returns the outcome of a call, and either its error or the fields of its response. */
+export function contentsOf(call: WireCall, rewrite?: Rewrite): Seen {
+  const fields = Object.entries(seenIn(call, rewrite)).filter(([field]) => !DETAIL.test(field));
+  return Object.fromEntries(fields.map(([field, text]) => [field, abridged(text)]));
+}
+
+/** Returns all that a call has received. */
 export function seenIn(call: WireCall, rewrite: Rewrite = (_, value) => value): Seen {
-  const [first = {}, ...later] = call.messages.map((one) =>
-    plainMessage(one, ignoredFields[call.rpc]),
-  );
-  const response = later.reduce(merged, first) as Message;
-  const { created, canceled, cancelReason = '' } = response as Partial<Seen>;
+  const { rpc, http } = call;
+  const messages = call.messages.map((one) => plainMessage(one, ignoredFields[rpc]) as Message);
+  const [first = {}, ...later] = messages;
+  const whole = later.reduce(merged, first) as Message;
+  const { cancelReason, ...response } = whole;
   // A store rejects a watch in its response to the creation.
-  const isRejectedWatch = created && canceled && call.messages.length === 1;
+  const isRejectedWatch = response['created'] && response['canceled'] && later.length === 0;
+  const reason = (cancelReason ?? '') as string;
   const error: Omit<Failure, 'type'> | undefined = isRejectedWatch
-    ? { code: 'cancelled', error: cancelReason, ...reasonIn(cancelReason) }
+    ? { code: 'cancelled', error: reason, ...reasonIn(reason) }
     : call.error;
-  const outcome = error || call.messages.length > 0 ? outcomeOf(error) : 'no response';
+  const outcome = error || messages.length > 0 ? outcomeOf(error) : 'no response';
   if (outcome === 'no response') return { outcome };
-  if (error !== undefined)
-    return {
-      outcome,
-      code: error.lacksCode ? 'unknown' : error.code,
-      error: withoutNumbers(error.error),
-    };
   const seen: Record<string, string> = { outcome };
-  for (const [path, text] of fieldsOf(response, call.rpc, rewrite))
-    seen[path.slice(call.rpc.length + 1)] = abridged(text);
-  return seen;
+  const add = (prefix: string, message: unknown): void => {
+    for (const [path, text] of fieldsOf(message, rpc, rewrite))
+      seen[prefix + path.slice(rpc.length + 1)] = text;
+  };
+  if (error === undefined) add('', whole);
+  else {
+    const code = error.lacksCode ? 'unknown' : error.code;
+    Object.assign(seen, { code, error: withoutNumbers(error.error) });
+    add('refusal.', response);
+  }
+  for (const path of emptyMessagesIn(response)) seen[`empty${path}`] = '{}';
+  // How often a store repeats such a response depends on timing.
+  const eventless = later.filter(({ events }) => rpc === 'Watch' && events === undefined);
+  const distinct = new Map(eventless.map((one) => [JSON.stringify(one), one]));
+  if (distinct.size > 0) add('eventless.', { messages: [...distinct.values()] });
+  return http ? { ...seen, ...seenInHttp(http, error === undefined) } : seen;
+}
+
+/** A decoder accepts two spellings of a name, but a client of the gateway may know only one. */
+function seenInHttp({ status, text }: NonNullable<WireCall['http']>, isServed: boolean): Seen {
+  const names = [...text.matchAll(/[{,]\s*"(\w+)"\s*:/g)].map(([, name]) => name!);
+  const others = [...new Set(names)].filter((name) => !isServed || !fieldNames.has(name)).sort();
+  return {
+    'http.status': String(status),
+    ...(others.length > 0 && {
+      [isServed ? 'http.namesBeyondSchema' : 'http.errorNames']: others.join(', '),
+    }),
+  };
+}
+
+/** Returns the paths of the messages that are present, although they have no field. */
+function emptyMessagesIn(value: object, path = ''): readonly string[] {
+  return Object.entries(value).flatMap(([name, one]: [string, unknown]) => {
+    const own = Array.isArray(value) ? path : `${path}.${name}`;
+    if (typeof one !== 'object' || one === null) return [];
+    return Object.keys(one).length === 0 ? own : emptyMessagesIn(one, own);
+  });
 }
 
 /** Joins the messages of a stream, since timing decides how a store divides them. */

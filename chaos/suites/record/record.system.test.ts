@@ -15,11 +15,12 @@ const DIRECTORY = mkdtempSync(join(tmpdir(), 'crucible-record-'));
 afterAll(() => rmSync(DIRECTORY, { recursive: true, force: true }));
 const { signal } = new AbortController();
 
-function etcdWith(flags: string, atStart = ':') {
+function etcdWith(flags: string, atStart = ':', atHelp = ':') {
   const directory = mkdtempSync(join(DIRECTORY, 'build-'));
   const choice = { kind: 'etcd', runtime: 'process', binary: join(directory, 'etcd') } as const;
   const script =
-    `#!/bin/sh\n[ "$1" = --name ] || exec etcd "$@"\n` + `${atStart}\nexec etcd "$@" ${flags}\n`;
+    `#!/bin/sh\n[ "$1" != --help ] || { ${atHelp}; }\n[ "$1" = --name ] || exec etcd "$@"\n` +
+    `${atStart}\nexec etcd "$@" ${flags}\n`;
   writeFileSync(choice.binary, script, { mode: 0o755 });
   return {
     choice,
@@ -48,10 +49,35 @@ describeWithEtcd('the record of etcd', () => {
 
   it('has one line for a limit that rejects many requests, beside old crashes', async () => {
     expect(await changesOf(etcdWith('--max-txn-ops=1'), 'calls')).toEqual([
-      expect.stringMatching(
-        /^regression: Lock is now rejected .*too many operations.*also shows in Txn$/,
-      ),
+      expect.stringMatching(/^regression: Lock is now rejected$/),
     ]);
+  }, 900_000);
+
+  it('gives both builds the same flags, if the help of one omits some', async () => {
+    const terse = etcdWith(
+      '',
+      ':',
+      `etcd --help 2>&1 | grep -v -e '--log-level ' -e '--max-wals '; exit`,
+    );
+    expect(await changesOf(terse, 'flags')).toEqual([
+      'changed: The help no longer lists --max-wals and --log-level, which the build still accepts',
+    ]);
+    const given = await Promise.all(
+      [terse, baseline].map(
+        async ({ recorder }) => (await recorder.first(named('calls with a stale token'))).flags,
+      ),
+    );
+    expect(given[0]).toContain('--log-level=error');
+    expect(given[0]).toEqual(given[1]);
+  }, 900_000);
+
+  it('has what a member keeps: its counters, and a stale token that it denies', async () => {
+    const seenOf = async (part: string, key: string) =>
+      (await baseline.recorder.first(named(part))).facts.get(key)!.seen;
+    expect(await seenOf('counters', 'Put|')).toMatchObject({ etcd_mvcc_put_total: '1' });
+    expect(await seenOf('calls with a stale token', 'Put||with a stale token')).toMatchObject({
+      outcome: 'denied',
+    });
   }, 900_000);
 
   it('reaches each way into a cluster, as each caller', async () => {
@@ -82,7 +108,7 @@ describeWithEtcd('the record of etcd', () => {
         await changesOf(etcdWith('--peer-crl-file='), 'certificates with client authentication'),
       ).toEqual([
         expect.stringMatching(
-          /^regression: .*a revoked certificate is now accepted by the peer listener$/,
+          /^regression: .*a revoked certificate is now accepted by the peer listener with client/,
         ),
       ]);
     },
@@ -116,6 +142,26 @@ describeWithEtcd('the record of etcd', () => {
     },
     900_000,
   );
+
+  beyondSample(it)(
+    'has the allocations of each round trip, and the leak that etcd has',
+    async () => {
+      const { facts, incidents } = await baseline.recorder.first(named('memory'));
+      expect(Number(facts.get('Range|new key that is read')!.seen['objects'])).toBeGreaterThan(10);
+      expect(incidents.map(({ finding }) => finding.signature)).toContain('leak:compacted-watch');
+    },
+    900_000,
+  );
+
+  if (!fileGateSkipReason())
+    it('shows a file that a restart after a crash leaves behind', async () => {
+      const untidy = etcdWith('', '[ ! -d "$4/member" ] || touch "$4/member/orphan"');
+      expect(await changesOf(untidy, 'files after a crash: defragmentation')).toEqual([
+        expect.stringMatching(
+          /^changed: .* now keeps member.orphan after a kill before the rename/,
+        ),
+      ]);
+    }, 900_000);
 
   if (fileGateSkipReason()) it.todo(`skipped: ${fileGateSkipReason()}`);
   else

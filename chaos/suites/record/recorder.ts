@@ -3,16 +3,26 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { getOrInsert } from '../../../models/lookups';
+import { groupBy } from '../../../src/base/helpers/lists';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import type { OpenedBuild, BuildOptions } from '../../plans/search/openBuild';
 import { stopReasonOf, Undecided, Unsupported, type MakeCluster } from '../../stage';
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import { isNotCapable } from '../../cluster/targets/target';
+import type { ProfileName } from '../../stage/workloads/profile';
 import type { Validated, ValidateOptions } from '../table/validate';
 import { MachineBusy } from '../../time/clock';
 import { settleAll } from '../../time/wait';
-import { Recording, type Fact, type Part, type PartContext } from './facts';
+import {
+  Recording,
+  type Fact,
+  type Part,
+  type PartContext,
+  type Seen,
+  type StoredRecord,
+} from './facts';
 import { withoutNumbers } from './observe';
+import { flagsOf, spelledFor } from './parts/flags';
 
 /** A part waits for most of its time. */
 const CLUSTERS_PER_CORE = 5;
@@ -22,6 +32,8 @@ const CLUSTERS_MAX = 12;
 /** What a record needs of a build. */
 export interface RecordedBuild {
   readonly choice: TargetChoice;
+  /** Returns the file that caches its record, if its program and settings can be identified. */
+  cacheFile?(profile: ProfileName): string | undefined;
   /** Describes a cluster, to learn what it can do. */
   readonly makeCluster: MakeCluster;
   /** Prepares the build for running plans. @throws the error that keeps it from starting. */
@@ -31,7 +43,12 @@ export interface RecordedBuild {
 }
 
 export class Recorder {
+  /** The flags of the build or the stored record with which this one is compared. */
+  otherFlags: Seen | undefined;
+  /** What is known of that build before this one is recorded. */
+  otherRecord: StoredRecord | undefined;
   private readonly firsts = new Map<string, Promise<Recording>>();
+  private ownFlags: Promise<Seen | undefined> | undefined;
   private runCount = 0;
 
   constructor(
@@ -43,6 +60,25 @@ export class Recorder {
   /** Returns the first recording of a part, and makes it if there is none. */
   first(part: Part): Promise<Recording> {
     return getOrInsert(this.firsts, part.name, () => this.recordWhole(part));
+  }
+
+  /** Returns the flags that the build lists, or accepts. */
+  flags(): Promise<Seen | undefined> {
+    return flagsOf({ ...this.place, makeCluster: this.build.makeCluster }, this.otherFlags);
+  }
+
+  get cacheFile(): string | undefined {
+    return this.build.cacheFile?.(this.place.profile);
+  }
+
+  /** Whether a recording has got all the flags that it would get without a comparison. */
+  hasAllFlags({ flags }: Recording): boolean {
+    return flags.every((flag) => this.isShared(flag));
+  }
+
+  /** Takes earlier recordings as the first ones of their parts. */
+  adopt(recordings: ReadonlyMap<string, Recording>): void {
+    for (const [name, one] of recordings) this.firsts.set(name, Promise.resolve(one));
   }
 
   recorded(name: string): Promise<Recording | undefined> {
@@ -76,6 +112,16 @@ export class Recorder {
             })),
           ),
         table: (rows) => build.table({ profile, signal, onTarget, directory, only: rows }),
+        allowed: async (wanted) => {
+          const own = (await (this.ownFlags ??= this.flags())) ?? {};
+          const flags = wanted.flatMap((flag) => spelledFor(own, flag) ?? []);
+          recording.flags.push(...flags);
+          return flags.filter((flag) => this.isShared(flag));
+        },
+        otherFlags: this.otherFlags,
+        proven:
+          (only ? await this.recorded(part.name) : this.otherRecord?.get(part.name))?.signatures ??
+          [],
         isKubernetes: profile === 'kubernetes',
         earlier: part.after && (await this.first(part.after)),
         directory,
@@ -103,30 +149,35 @@ export class Recorder {
     };
     return stopped ? Object.assign(new Recording(), stopped) : recording;
   }
+
+  private isShared(flag: string): boolean {
+    return this.otherFlags === undefined || spelledFor(this.otherFlags, flag) !== undefined;
+  }
 }
 
 /**
- * Does some work with `clusterCount` clusters for each part. The essential parts start first. The
- * long parts wait for them, so those at the end of the list fill that time.
+ * Does some work with `clusterCount` clusters for each part. The leading parts have the machine to
+ * themselves, so that the first changes show soon. `untilIdle` is awaited before each later group.
  */
 export async function forEachPart(
   parts: readonly Part[],
   { cores, clusterCount }: { readonly cores: number; readonly clusterCount: number },
   work: (part: Part) => Promise<void>,
+  untilIdle?: (next: Part) => Promise<unknown>,
 ): Promise<void> {
   const length = Math.min(CLUSTERS_MAX, CLUSTERS_PER_CORE * cores) / clusterCount;
-  for (const part of parts.filter(({ isAlone }) => isAlone)) await work(part);
-  const essential = parts.filter(({ isEssential, isAlone }) => isEssential && !isAlone);
-  const queue = parts.filter(({ isEssential }) => !isEssential);
-  let essentialCount = essential.length;
-  const lane = async (_: unknown, i: number): Promise<void> => {
-    try {
-      if (essential[i]) await work(essential[i]).finally(() => essentialCount--);
-      while (queue.length > 0) await work(essentialCount > 0 ? queue.pop()! : queue.shift()!);
-    } finally {
-      // After an error, no further part starts.
-      queue.length = 0;
-    }
-  };
-  await settleAll(Array.from({ length: Math.max(length, essentialCount) }, lane));
+  const groups = groupBy(parts, (part) => (part.isAlone ? part : part.isLeading));
+  for (const group of groups.values()) {
+    const queue = group.toSorted((a, b) => Number(!a.isLong) - Number(!b.isLong));
+    const lane = async (): Promise<void> => {
+      try {
+        while (queue.length > 0) await work(queue.shift()!);
+      } finally {
+        // After an error, no further part starts.
+        queue.length = 0;
+      }
+    };
+    await untilIdle?.(group[0]!);
+    await settleAll(Array.from({ length: Math.max(1, length) }, lane));
+  }
 }

@@ -21,6 +21,7 @@ it.each<[Fact['kind'], string, Seen, Seen]>([
   ['call', 'Txn', { 'responses.responsePut.prevKv.key': 'a' }, {}],
   ['call', 'Watch', { events: '2 items' }, { events: '1 item' }],
   ['call', 'Put', { 'after.keys': 'a' }, {}],
+  ['call', 'Put', {}, { 'http.namesBeyondSchema': 'raftTerm' }],
   ['files', 'defragmentation', { 'sync member/snap': 'x' }, {}],
   ['files', 'defragmentation', { 'sync member/snap': 'x and y' }, { 'sync member/snap': 'x' }],
   ['flag', '--help', { '--max-wals': "'5'" }, {}],
@@ -34,7 +35,7 @@ it('a change of data does not hide a neutral change of a field with the same nam
   const build = (version: string) =>
     always(call('Status', { version }), call('Range', { 'kvs.version': version }));
   const { lines } = await compare(build('1'), build('2'));
-  expect(lines.map((line) => line.split(' now')[0])).toEqual([
+  expect(lines.map((line) => line.split(' returns')[0])).toEqual([
     'Regressions: Range',
     'Other changes: Status',
   ]);
@@ -96,6 +97,19 @@ describe('an accepted change', () => {
 
   it('keeps the checksums that known.yaml files have stored', async () => {
     expect(await accepting(...rejecting(9))).toContain('facts: [9d00n]');
+  });
+
+  it('of an older file still covers the fields that shared its entry', async () => {
+    const build = (count: string) =>
+      always(call('Range', { count }), call('Range', { count, more: count }, { form: 'limit=2' }));
+    const { checks } = await compare(build('1'), build('2'));
+    const verdictWith = (finding: string) =>
+      overallVerdict(
+        decide({ properties: checks, notes: [], target: store }, [{ finding, reason: '' }], '')
+          .properties,
+      );
+    expect(checks).toHaveLength(2);
+    expect(['changed:Range.count', 'changed:Range.more'].map(verdictWith)).toEqual(['ok', 'fail']);
   });
 
   it('covers a row with its error only if the user has seen that row', async () => {

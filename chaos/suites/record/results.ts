@@ -14,8 +14,9 @@ import { numbered } from '../../plans/search/results';
 import { signatureOfRow } from '../table/results';
 import { rowsOf } from '../table/profiles';
 import type { ProfileName } from '../../stage/workloads/profile';
-import { checksumOf, type Change } from './changes';
+import { isOfVersion, type Change } from './changes';
 import type { ComparedRecords } from './compareRecords';
+import { checksumOf } from './names';
 
 const responsesCheck = defineCheck({
   id: 'baseline/same-responses',
@@ -31,6 +32,13 @@ const aliveCheck = defineCheck({
   ...findingKinds.crash,
   id: 'baseline/alive',
   title: 'Nothing that the baseline survives crashes a member',
+  evidence: { responses: 1 },
+});
+
+const leakCheck = defineCheck({
+  ...findingKinds.leak,
+  id: 'baseline/no-new-leak',
+  title: 'No round trip leaks that does not leak in the baseline',
   evidence: { responses: 1 },
 });
 
@@ -76,15 +84,17 @@ function findingOfChange(change: Change, profile: ProfileName): Finding {
     title,
     lines,
     facts,
+    formerSignature,
     partOf,
     differences: [{ fact, incident }],
   } = change;
-  if (fact.kind === 'crash') return incident!.finding;
+  if (fact.kind === 'crash') return { ...incident!.finding, title };
   return findingOf(responsesCheck, {
     signature: knownNameOf(change, profile),
     title,
     observed: fact.seen['how'] ?? lines[0]!,
     ...(!isFailureOrFix(change) && { facts }),
+    ...(formerSignature && { formerSignature: CHANGED + formerSignature }),
     ...(partOf && { explainedBy: findingOfChange(partOf, profile).signature }),
   });
 }
@@ -102,36 +112,51 @@ export function resultsOfRecords(
     change.trial && {
       ...change.trial,
       signature: nameOf(change),
+      ...(isFailureOrFix(change) && change.example.length > 0 && { example: change.example }),
       ...(directory === undefined && isFailureOrFix(change) && { lines: change.lines }),
       ...(change.partOf && { partOf: nameOf(change.partOf) }),
     };
   const failing = changes.filter(({ trial }) =>
     trial ? trial.outcome === 'regression' : failsOnChange,
   );
-  const isCrash = ({ differences }: Change): boolean => differences[0].fact.kind === 'crash';
+  const checkOf = ({ differences: [{ fact, incident }] }: Change) => {
+    if (fact.kind !== 'crash') return responsesCheck;
+    return incident!.finding.kind === leakCheck.kind ? leakCheck : aliveCheck;
+  };
   const checks = failing.map((change): PropertyResult => {
-    const { title, lines } = change;
+    const { title, example, lines } = change;
     const trial = trialOf(change);
-    const alike = failing.filter((one) => isCrash(one) === isCrash(change));
-    const check = numbered(
-      isCrash(change) ? aliveCheck : responsesCheck,
-      alike.indexOf(change) + 1,
-    );
+    const alike = failing.filter((one) => checkOf(one) === checkOf(change));
+    const check = numbered(checkOf(change), alike.indexOf(change) + 1);
     return {
       ...failed(check, {}, findingOfChange(change, profile), {
         title,
-        ...withSteps(lines),
+        ...withSteps(isFailureOrFix(change) || example.length === 0 ? lines : example),
       }),
       ...(trial && { trial }),
     };
   });
   const responses = changes
     .filter((change) => !isFailureOrFix(change))
-    .map(({ signature, title, lines, differences: [{ fact }] }, i): ResponseChange => {
-      const planFile = directory && fact.step && join(directory, `change-${i + 1}.json`);
-      if (planFile) writePlan(planFile, fact.step.plan);
-      return { signature, title, lines, ...(planFile && { planFile }) };
-    });
+    .map(
+      (
+        { signature, title, example, lines, isMalformed, differences: [first] },
+        i,
+      ): ResponseChange => {
+        const { fact } = first;
+        const planFile = directory && fact.step && join(directory, `change-${i + 1}.json`);
+        if (planFile) writePlan(planFile, fact.step.plan);
+        return {
+          signature,
+          title,
+          example,
+          lines,
+          ...(isMalformed && { isMalformed }),
+          ...(isOfVersion(first) && !failsOnChange && { isVersion: true }),
+          ...(planFile && { planFile }),
+        };
+      },
+    );
   return {
     checks,
     findings: changes.flatMap((change) => trialOf(change) ?? []),

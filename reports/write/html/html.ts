@@ -6,7 +6,6 @@
  * which the scripts in `reports/write/page` draw from compact data (`columns.ts`).
  */
 import { apiSection } from '../apiTable';
-import { changeSections } from '../../result/changeText';
 import { diagnose } from '../../verdict/diagnose';
 import { pageFiles, pageStyle, uPlotFile, pageScript } from '../page/assets';
 import type { RunReport } from '../../result/runReport';
@@ -29,7 +28,7 @@ export function writeHtml(report: RunReport): string {
   // By element id. A section is undefined if the run has nothing to show in it.
   const sections = {
     findings: findingsSection(causes, histories),
-    changes: changeMarkup(changeSections(report)),
+    changes: changeMarkup(report),
     conformance: report.api && apiSection(report.api),
     reasons: reasonsSection(properties),
     notes: notesSection(report),

@@ -37,3 +37,14 @@ export function escapeChat(text: string): string {
     .replaceAll('>', '&gt;')
     .replaceAll('](', `]${ZERO_WIDTH_SPACE}(`);
 }
+
+/** A code block whose fence is longer than any run of back-ticks in it. */
+export function codeBlock(lines: readonly string[], language = 'text'): string {
+  const text = lines
+    .flatMap((line) => line.split(/\r?\n/))
+    .map(escapeTerminal)
+    .join('\n');
+  const longest = Math.max(2, ...[...text.matchAll(/`+/g)].map(([run]) => run.length));
+  const fence = '`'.repeat(longest + 1);
+  return `${fence}${language}\n${text}\n${fence}`;
+}

@@ -36,7 +36,7 @@ import { columnsOf } from '../../base/helpers/wrap';
 import { examples, paragraph } from '../help/layout';
 import { htmlFlag, jsonFlag, newCommand, type Flags, type OptionsOf } from '../flags';
 import { decideWith, knownFlags } from '../knownOptions';
-import { readRecord, recordFileOf, storeRecord } from '../knownRecords';
+import { readRecord, recordFileOf, replacedRecord, storeRecord } from '../knownRecords';
 import { writeMarkdownSection } from '../markdownSection';
 import { allowHelp } from '../verify/liveCluster';
 import { scratchDirectory } from '../scratchDirectory';
@@ -143,7 +143,8 @@ async function validationOf(options: Options, task: Task): Promise<Validation> {
   const target = targetFromOptions(options, task.print);
   await checkBinaries(target, baseline?.target, task);
   const onProgress = (text: string): void => progress.update(text);
-  const work = { target, profile, signal, failsOnChange, onProgress, directory: scratch.path };
+  const outputs = { onProgress, onChange: task.print, directory: scratch.path };
+  const work = { target, profile, signal, failsOnChange, ...outputs };
   if (baseline) return await validateWithBaseline(baseline.target, work);
   const clusters = await clustersOf(
     (directory, wanted) => makeTarget(target, directory, wanted, signal),
@@ -159,7 +160,7 @@ async function validationOf(options: Options, task: Task): Promise<Validation> {
   const isPath = target.kind === 'cluster' && target.file === name;
   const file = known && recordFileOf(known.path, { name, isPath }, profile);
   if (known?.isUpdated) {
-    const validation = await validateAndRecord(work);
+    const validation = await validateAndRecord(work, replacedRecord(file!));
     progress.clear();
     if (validation.record && !signal.aborted) storeRecord(file!, validation.record);
     return validation;

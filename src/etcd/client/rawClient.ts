@@ -143,7 +143,10 @@ export class RawClient implements Disposable {
       for (const text of texts.filter(Boolean)) readInto(call, rpc, text);
     };
     const isUnary = rpc.methodKind === 'unary';
-    const onText = (text: string): void => read(isUnary ? [] : text.split('\n').slice(0, -1));
+    const onText = (text: string, status: number): void => {
+      call.http = { status, text };
+      read(isUnary ? [] : text.split('\n').slice(0, -1));
+    };
     const isSecure = urlAt('/', url, tls).protocol === 'https:';
     const agent = (this.agent ??= new (isSecure ? SecureAgent : Agent)({ keepAlive: true }));
     const options = { tls, agent, timeoutMs, headers, body, onText, signal: stop.signal };

@@ -29,6 +29,8 @@ export interface WireCall {
   readonly rpc: string;
   messages: unknown[];
   error?: Failure | undefined;
+  /** What the JSON gateway has sent, if the call went through it. */
+  http?: { readonly status: number; readonly text: string };
 }
 
 /** Returns a tap that announces each call at its start, and then fills it in. */

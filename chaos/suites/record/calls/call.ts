@@ -53,6 +53,13 @@ export function allCalls(): readonly Call[] {
   ));
 }
 
+/** Returns the call of a fact, unless that is of an endpoint or of a plan. */
+export function callIn({ subject, form = '', step }: Fact): Call | undefined {
+  return step
+    ? undefined
+    : allCalls().find(({ rpc, name }) => rpc.name === subject && name === form);
+}
+
 export function factOf({ rpc, name }: Call, setting: Setting, seen: Seen): Fact {
   return { kind: 'call', subject: rpc.name, form: name, conditions: conditionsOf(setting), seen };
 }

@@ -5,7 +5,7 @@
  * or an election, the other calls go to a new cluster.
  */
 import { findingKinds, findingOf } from '../../../../models';
-import { groupBy } from '../../../../src/base/helpers/lists';
+import { groupBy, inChunks } from '../../../../src/base/helpers/lists';
 import { MachineBusy } from '../../../time/clock';
 import { keyOf, type Fact, type PartContext, type Recording, type Seen } from '../facts';
 import { seenIn } from '../observe';
@@ -29,13 +29,8 @@ const limits = { timeouts: 2, crashes: 12 };
 
 /** Outside the KV service, a boundary form that takes effect is sent only in the plain setting. */
 function isWorthReset({ kind, service }: Call, setting: Setting): boolean {
-  return kind !== 'boundary' || service === 'KV' || conditionsOf(setting).length === 0;
-}
-
-function inBatches(calls: readonly Call[], size: number): readonly (readonly Call[])[] {
-  return Array.from({ length: Math.ceil(calls.length / size) }, (_, i) =>
-    calls.slice(i * size, (i + 1) * size),
-  );
+  const isExtreme = kind === 'boundary' || kind === 'malformed';
+  return !isExtreme || service === 'KV' || conditionsOf(setting).length === 0;
 }
 
 export class CallRecorder {
@@ -98,10 +93,18 @@ export class CallRecorder {
     const calls = allCalls().filter(
       ({ kind, rpc, name }) => kinds.includes(kind) && this.isNeeded(rpc.name, name),
     );
+    const isPlain = conditionsOf(setting).length === 0;
+    // A boundary that even the plain setting rejects is as malformed as the others.
+    const isRedundant = (call: Call): boolean =>
+      !isPlain &&
+      !kinds.includes('malformed') &&
+      call.kind === 'boundary' &&
+      seenOf(call, {}, this.context.earlier)['code'] === 'invalidArgument';
     const lacksUsers = calls.some(
       ({ rpc, service }) => service === 'Auth' && avoided.has(rpc.name),
     );
-    return this.without(calls, (call) => {
+    const wanted = calls.filter((call) => !isRedundant(call));
+    return this.without(wanted, (call) => {
       const { outcome, code } = seenOf(call, {}, this.context.earlier);
       if (unavailable.has(setting)) return unavailable.get(setting);
       if (outcome === 'crash') return 'the request stops a member';
@@ -114,19 +117,18 @@ export class CallRecorder {
 
   /** Metrics appear with the calls that they count, so they are read before any is sent. */
   private async recordEndpoints(testbed: RecordTestbed): Promise<void> {
+    const { unavailable } = this.testbeds;
     const settings = this.rounds
-      .filter(
-        ({ setting, kinds }) =>
-          kinds.includes('ordinary') && !this.testbeds.unavailable.has(setting),
-      )
-      .map(({ setting }) => setting)
-      .filter(({ way, login }) => way !== 'gateway' && login === undefined);
+      .flatMap(({ setting, kinds }) => (kinds.includes('ordinary') ? setting : []))
+      // A peer port may have endpoints, although it serves no call.
+      .filter((one) => (one.way === 'peer' ? testbed.has('peer') : !unavailable.has(one)))
+      .filter(({ way, login, caller }) => way !== 'gateway' && !login && caller !== 'laggard');
     const { caller, state } = settings[0] ?? {};
     if (this.hasQuorum) await testbed.fixture.setAuth(caller !== undefined);
     const factsAt = async (way: Setting['way']): Promise<readonly Fact[]> => {
       if (this.hasQuorum) await testbed.settle(way);
       const conditions = conditionsOf({ caller: caller && 'nobody', way, state });
-      return endpointFacts(testbed.clientAt({ way }), conditions, this.isNeeded);
+      return endpointFacts(testbed.clientAt({ way }), conditions, this.isNeeded, way === 'peer');
     };
     const facts = await Promise.all([...new Set(settings.map(({ way }) => way))].map(factsAt));
     await testbed.hasCrashed(facts.flat().some(({ seen }) => seen['outcome'] === 'no response'));
@@ -143,7 +145,7 @@ export class CallRecorder {
     const others = calls
       .filter((call) => !apart.includes(call))
       .sort((a, b) => Number(b.staysOpen) - Number(a.staysOpen));
-    for (const batch of [...inBatches(others, BATCH_SIZE_MAX), ...inBatches(apart, 1)])
+    for (const batch of [...inChunks(others, BATCH_SIZE_MAX), ...inChunks(apart, 1)])
       await this.recordBatch(batch, setting);
   }
 
@@ -236,7 +238,7 @@ export class CallRecorder {
     }
     if (calls.length === 1) return this.addIncident(testbed, calls[0]!, setting);
     const countBefore = fatalCalls.length;
-    for (const batch of inBatches(calls, Math.floor(Math.sqrt(calls.length))))
+    for (const batch of inChunks(calls, Math.floor(Math.sqrt(calls.length))))
       await this.recordBatch(batch, setting, hasHung);
     const action = [`send ${calls.length} calls at once`, ...conditionsOf(setting)].join(' ');
     if (fatalCalls.length === countBefore) recording.addCrashOf(testbed.cluster, action);
@@ -247,10 +249,11 @@ export class CallRecorder {
     const subject = call.rpc.name;
     const action = [subject, fixture.resolve(call.request), ...conditionsOf(setting)].join(' ');
     this.fatalCalls.push(call);
-    recording.add(factOf(call, setting, { outcome: 'crash' }));
-    if (recording.addCrashOf(cluster, action, subject)) return;
+    const request = factOf(call, setting, { outcome: 'crash' });
+    recording.add(request);
+    if (recording.addCrashOf(cluster, action, subject, request)) return;
     const observed = 'a member stopped responding after one request';
     const finding = findingOf(findingKinds.hang, { observed, trigger: 'client' });
-    recording.incidents.push({ finding, lines: [action], subject });
+    recording.incidents.push({ finding, lines: [action], subject, request });
   }
 }

@@ -7,7 +7,7 @@
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import type * as api from '../../../../src/api';
 import type { WireCall } from '../../../../src/etcd/client/wireTap';
-import { abridged, seenIn, SET, type Rewrite } from '../observe';
+import { abridged, contentsOf, SET, type Rewrite } from '../observe';
 import type { Admin } from './admin';
 import type { Json } from './forms';
 import { base64, leases, PASSWORD, writes, type Placeholder } from './samples';
@@ -82,6 +82,11 @@ export class Fixture {
     await this.restore(domains.filter((one) => one !== 'members'));
   }
 
+  /** The request that drops all revisions from before the last reset. */
+  get firstCompaction(): Json {
+    return { revision: this.firstRevision, physical: true };
+  }
+
   /** Returns the text of a request, with the values of its placeholders. */
   resolve(request: Json): string {
     const values: Readonly<Partial<Record<Placeholder, number | bigint>>> = {
@@ -140,14 +145,9 @@ export class Fixture {
     for (const domain of new Set(['keys', ...others] as const)) {
       const [before, now] = [this.expected.get(domain)!, await this.read(domain)];
       const added = now.filter((line) => !before.includes(line));
+      const lost = before.filter((line) => !now.includes(line));
       if (added.length > 0 || now.length < before.length)
-        changes.set(
-          domain,
-          abridged(
-            added.join('; ') ||
-              `without ${before.filter((line) => !now.includes(line)).join('; ')}`,
-          ),
-        );
+        changes.set(domain, added.join('; ') || `without ${lost.join('; ')}`);
     }
     return changes;
   }
@@ -193,7 +193,7 @@ export class Fixture {
     const [response] = calls[0]!.messages as readonly api.RangeResponse[];
     if (domain === 'keys') this.term = response?.header?.raftTerm ?? this.term;
     return calls
-      .flatMap((call) => Object.entries(seenIn(call, this.rewrite)))
+      .flatMap((call) => Object.entries(contentsOf(call, this.rewrite)))
       .filter(
         ([field]) =>
           !field.startsWith('header.') || (domain === 'keys' && field === 'header.revision'),

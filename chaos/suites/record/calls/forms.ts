@@ -10,8 +10,11 @@ export interface Form {
   /** How it differs from the ordinary request, whose name is empty. */
   readonly name: string;
   readonly request: Json;
-  /** An `option` is a meaningful value of one field, and a `pair` has two options. */
-  readonly kind: 'ordinary' | 'option' | 'boundary' | 'pair';
+  /**
+   * An `option` is a meaningful value of one field, and a `pair` has two options. A correct client
+   * may send a `boundary`, but not a `malformed` request.
+   */
+  readonly kind: 'ordinary' | 'option' | 'boundary' | 'malformed' | 'pair';
 }
 
 /** The empty value of each type, followed by its boundaries. */
@@ -74,7 +77,11 @@ function scalarChanges(field: DescField): readonly Form[] {
   ];
   // Only an empty string can differ from an omitted one in Go. One form sends all other defaults.
   const boundaries = extremesOf(field).filter((value) => value || value === '');
-  return [...options.map(change('option')), ...boundaries.map(change('boundary'))];
+  const isMalformed = (value: Value): boolean => value === -1 || value === INVALID_ENUM;
+  return [
+    ...options.map(change('option')),
+    ...boundaries.map((value) => change(isMalformed(value) ? 'malformed' : 'boundary')(value)),
+  ];
 }
 
 /** `met` has the types that the request has varied already. They only get their options again. */
@@ -105,7 +112,7 @@ function changesOf(
         name: `${name}.${one.name}`,
         request: setting(field, { ...inner, ...one.request }),
       })),
-      { kind: 'boundary', name: `${name}={}`, request: setting(field, {}) },
+      { kind: 'malformed', name: `${name}={}`, request: setting(field, {}) },
       omitted,
     ];
   });
@@ -145,8 +152,8 @@ export function formsOf(type: DescMessage): readonly Form[] {
   const forms: readonly Form[] = [
     { kind: 'ordinary', name: '', request: ordinary },
     ...[...changes, ...pairs].map((one) => ({ ...one, request: { ...ordinary, ...one.request } })),
-    { kind: 'boundary', name: 'no field', request: {} },
-    { kind: 'boundary', name: 'all fields sent empty', request: withEmptyFields(type, {}) },
+    { kind: 'malformed', name: 'no field', request: {} },
+    { kind: 'malformed', name: 'all fields sent empty', request: withEmptyFields(type, {}) },
     { kind: 'boundary', name: 'its empty fields sent', request: withEmptyFields(type, ordinary) },
   ];
   return [...groupBy(forms, ({ request }) => canonical(request)).values()].map(([first]) => first!);

@@ -1,17 +1,22 @@
 /**
  * Says which forms of the calls are sent in which settings. The whole product is too large, so
- * every form meets each caller, way and state, and the ordinary forms meet each pair of those.
+ * every valid form meets each caller, way and state, and the ordinary forms meet each pair of those.
  */
 import type { Part } from '../facts';
 import { CallRecorder, type Round } from './callRecorder';
 import { callers, logins, namesIn, states, ways, type Setting, type State } from './settings';
 
-const allCallers = namesIn(callers);
-const allWays = [undefined, ...namesIn(ways)];
+const allCallers = namesIn(callers).filter((caller) => caller !== 'laggard');
+const allWays = [undefined, 'follower', 'learner', 'gateway', 'proxy'] as const;
 
-const everyForm = (setting: Setting): Round => ({
+const validForms = (setting: Setting): Round => ({
   setting,
   kinds: ['ordinary', 'option', 'boundary'],
+});
+/** Only code that parses a request may treat a malformed one in a way of its own. */
+const everyForm = (setting: Setting): Round => ({
+  setting,
+  kinds: ['ordinary', 'option', 'boundary', 'malformed'],
 });
 const ordinaryForms = (setting: Setting): Round => ({ setting, kinds: ['ordinary'] });
 
@@ -51,7 +56,7 @@ function loginPart(login: keyof typeof logins, ...some: readonly Setting['way'][
   );
 }
 
-const plain: Part = { ...partOf('', everyForm({})), isEssential: true };
+export const plain: Part = { ...partOf('', everyForm({})), isEssential: true };
 const afterPlain = (...parts: readonly Part[]): readonly Part[] =>
   parts.map((part) => ({ ...part, after: plain }));
 
@@ -62,37 +67,43 @@ export const basicCallParts: readonly Part[] = [
     partOf(
       'by caller',
       ...allCallers.map((caller) =>
-        (caller === 'root' || caller === 'editor' ? ordinaryForms : everyForm)({ caller }),
+        (['forger', 'editor', 'root'].includes(caller) ? ordinaryForms : validForms)({ caller }),
       ),
     ),
   ),
-];
+].map((part) => ({ ...part, isLeading: true }));
 
 /** The simplest settings come first, so that a change is named by the fewest conditions. */
 export const otherCallParts = afterPlain(
   ...(['proxy', 'gateway'] as const).map((way) =>
     partOf(ways[way], everyForm({ way }), ...byCaller(way)),
   ),
-  partOf(callers.editor, everyForm({ caller: 'editor' })),
+  partOf(callers.editor, validForms({ caller: 'editor' })),
   partOf(
     'at other members',
     ordinaryForms({ way: 'follower' }),
-    everyForm({ way: 'learner' }),
+    validForms({ way: 'learner' }),
     ...byCaller('follower'),
     ...byCaller('learner'),
   ),
-  partOf(states.snapshot, everyForm({ state: 'snapshot', way: 'follower' })),
+  partOf(states.snapshot, validForms({ state: 'snapshot', way: 'follower' })),
   partOf(
     states.restart,
     ordinaryForms({ state: 'restart' }),
-    everyForm({ state: 'restart', caller: 'root' }),
+    validForms({ state: 'restart', caller: 'root' }),
   ),
   ...(['NOSPACE', 'CORRUPT', 'noQuorum'] as const).map((state) =>
-    partOf(states[state], everyForm({ state })),
+    partOf(states[state], validForms({ state })),
   ),
   ...namesIn(states).map(pairsIn),
   loginPart('certificate', 'follower'),
   loginPart('jwt', 'gateway', 'proxy'),
   loginPart('bearer', 'gateway', 'proxy'),
+  partOf(
+    callers.laggard,
+    ...([undefined, 'gateway'] as const).map((way) => ordinaryForms({ caller: 'laggard', way })),
+  ),
+  partOf(`${callers.laggard} ${logins.jwt}`, ordinaryForms({ caller: 'laggard', login: 'jwt' })),
+  partOf(ways.peer, ordinaryForms({ way: 'peer' }), ...byCaller('peer')),
   partOf('with two options', { setting: {}, kinds: ['pair'] }),
 );

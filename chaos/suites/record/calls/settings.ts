@@ -8,6 +8,7 @@ export const callers = {
   writer: 'for a user who may only write',
   editor: 'for a user who may use all keys',
   root: 'for root',
+  laggard: 'with a stale token',
 } as const;
 
 export const logins = {
@@ -21,6 +22,7 @@ export const ways = {
   learner: 'at a learner',
   gateway: 'through the JSON gateway',
   proxy: 'through the gRPC proxy',
+  peer: 'at the peer port',
 } as const;
 
 export const states = {

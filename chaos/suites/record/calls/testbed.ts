@@ -6,7 +6,6 @@ import { getOrInsert } from '../../../../models/lookups';
 import type * as api from '../../../../src/api';
 import { RawClient, type RawCall } from '../../../../src/etcd/client/rawClient';
 import { crashesIn } from '../../../stage/checks/crash';
-import { settable } from '../../../plans/format/flags';
 import { inParallel, MemberCrash, Unsupported } from '../../../stage';
 import { CertificateAuthority } from '../../../cluster/targets/certificates';
 import { startProxy } from '../../../cluster/targets/grpcProxy';
@@ -20,21 +19,18 @@ import {
 import { clientTlsOf } from '../../../cluster/targets/tlsFiles';
 import { pause, pollUntil, waitFor } from '../../../time/wait';
 import type { PartContext } from '../facts';
+import { flagChoicesOf, requireFlag, wantedFlags } from '../parts/flags';
 import { Admin, SERVICE_LIMIT_MS } from './admin';
 import { Fixture } from './fixture';
 import type { Json } from './forms';
-import { base64 } from './samples';
-import type { Setting, Way } from './settings';
+import { base64, PASSWORD } from './samples';
+import type { Caller, Setting, Way } from './settings';
 
 export interface RecordTestbedOptions extends Pick<Setting, 'state' | 'login'> {
   readonly memberCount: number;
   readonly ways: readonly (Way | undefined)[];
 }
 
-type Place = Pick<PartContext, 'makeCluster' | 'directory' | 'signal'>;
-
-/** No member loses power here, and syncs and logging would take most of the time. */
-const wantedFlags = ['--unsafe-no-fsync=true', '--max-learners=3', '--log-level=error'];
 /** More entries than a member with a short log keeps. */
 const MISSED_WRITES = 160;
 const FIRST_TIMEOUT_MS = 300;
@@ -63,16 +59,6 @@ export function quickCluster(memberCount: number): TargetOptions {
   };
 }
 
-/** Returns the help of a store that takes etcd's flags; none for any other store. */
-export async function helpTextsOf({ makeCluster, directory }: Place): Promise<readonly string[]> {
-  return (await makeCluster(directory, {})).flagChoices?.().helpTexts ?? [];
-}
-
-export function requireFlag(helpTexts: readonly string[], flag: string): void {
-  if (!helpTexts.some((help) => help.includes(`${flag} `)))
-    throw new Unsupported(`${flag} cannot be set on this target`);
-}
-
 export class RecordTestbed implements AsyncDisposable {
   readonly admin: Admin;
   readonly fixture: Fixture;
@@ -83,6 +69,7 @@ export class RecordTestbed implements AsyncDisposable {
   /** How many requests root had sent when each way was last up to date. */
   private readonly settledAt = new Map<Way | undefined, number>();
   private matureAtMs = 0;
+  private staleToken: string | undefined;
   private readonly urls: Map<string, string>;
   private readonly clients = new Map<string, RawClient>();
 
@@ -99,16 +86,15 @@ export class RecordTestbed implements AsyncDisposable {
 
   /** Starts a cluster for `prepare`. @throws Unsupported if the target cannot have that state. */
   static async start(
-    place: Place,
+    place: PartContext,
     { memberCount, state, login }: RecordTestbedOptions,
   ): Promise<RecordTestbed> {
     const { makeCluster, directory, signal } = place;
-    const helpTexts = await helpTextsOf(place);
-    const flags = wantedFlags.flatMap((flag) => settable(flag, helpTexts) ?? []);
-    if (state === 'snapshot') requireFlag(helpTexts, '--snapshot-count');
-    if (login === 'certificate') requireFlag(helpTexts, '--client-cert-auth');
+    const flags = await place.allowed(wantedFlags);
+    if (state === 'snapshot') await requireFlag(place, '--snapshot-count');
+    if (login === 'certificate') await requireFlag(place, '--client-cert-auth');
     if (login === 'jwt') {
-      requireFlag(helpTexts, '--auth-token');
+      await requireFlag(place, '--auth-token');
       await mkdir(directory, { recursive: true });
       await writeFile(resolve(directory, 'secret'), 'the key that signs tokens in this test');
       flags.push(`--auth-token=jwt,sign-method=HS256,priv-key=${resolve(directory, 'secret')}`);
@@ -122,7 +108,8 @@ export class RecordTestbed implements AsyncDisposable {
     });
     const reason = whyUnfit(target, state);
     if (reason !== undefined) throw new Unsupported(reason);
-    return new RecordTestbed(await target.start(signal), signal, helpTexts.length > 0, authority);
+    const hasSpare = (await flagChoicesOf(place)) !== undefined;
+    return new RecordTestbed(await target.start(signal), signal, hasSpare, authority);
   }
 
   get names(): readonly string[] {
@@ -151,6 +138,7 @@ export class RecordTestbed implements AsyncDisposable {
       members.set('follower', others.find((one) => one === follower) ?? others[0]);
     const leader = members.get(undefined)!;
     members.set('gateway', leader);
+    if (ways.includes('peer')) this.addPeerPort(leader);
     if (ways.includes('proxy') && cluster.capabilities.has('grpcProxy'))
       await this.addProxy(leader);
     await fixture.remember(['keys']);
@@ -180,7 +168,7 @@ export class RecordTestbed implements AsyncDisposable {
     // Any change of users or roles makes a JWT token stale.
     if (login === 'jwt') this.admin.forgetTokens();
     const needsToken = caller !== 'nobody' && login !== 'certificate';
-    const own = needsToken && (caller === 'forger' ? 'forged.1' : await this.admin.tokenOf(caller));
+    const own = needsToken && (await this.tokenOf(caller));
     const token = own ? (login === 'bearer' ? `Bearer ${own}` : own) : undefined;
     const options = { token, timeoutMs: CALL_MS, viaGateway: way === 'gateway' };
     return (rpc, request) =>
@@ -302,6 +290,27 @@ export class RecordTestbed implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.clients.values()) client[Symbol.dispose]();
     await this.cluster[Symbol.asyncDispose]();
+  }
+
+  private async tokenOf(caller: Caller): Promise<string | undefined> {
+    const { admin } = this;
+    if (caller === 'forger') return 'forged.1';
+    if (caller !== 'laggard') return admin.tokenOf(caller);
+    if (this.staleToken === undefined) {
+      this.staleToken = await admin.tokenOf('editor');
+      // This outdates the user's tokens, although the password stays the same.
+      await admin.send('UserChangePassword', { name: 'editor', password: PASSWORD });
+    }
+    return this.staleToken;
+  }
+
+  private addPeerPort(name: string): void {
+    try {
+      this.urls.set('peer', this.cluster.peerUrl(name));
+      this.members.set('peer', 'peer');
+    } catch (error) {
+      if (!isNotCapable(error)) throw error;
+    }
   }
 
   private async addProxy(name: string): Promise<void> {

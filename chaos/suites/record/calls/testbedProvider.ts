@@ -85,9 +85,10 @@ export class TestbedProvider implements AsyncDisposable {
     testbed: RecordTestbed,
     { way, caller }: Setting,
   ): Promise<string | undefined> {
-    const hasWay = way === 'gateway' ? await hasGateway(testbed) : testbed.has(way);
+    const isOptional = (way === 'gateway' || way === 'peer') && testbed.has(way);
+    const hasWay = isOptional ? await takesCalls(testbed, way) : testbed.has(way);
     // The loss of a way must show, although its calls are then left out.
-    if (way === 'gateway' || (way === 'proxy' && testbed.cluster.capabilities.has('grpcProxy'))) {
+    if (isOptional || (way === 'proxy' && testbed.cluster.capabilities.has('grpcProxy'))) {
       const conditions = conditionsOf({ ...this.options, way });
       const seen = { outcome: hasWay ? 'served' : 'unsupported' };
       this.recording.add({ kind: 'call', subject: 'Every call', conditions, seen });
@@ -99,11 +100,10 @@ export class TestbedProvider implements AsyncDisposable {
   }
 }
 
-/** The gateway is there if it passes on any response of the store, even a rejection. */
-async function hasGateway(testbed: RecordTestbed): Promise<boolean> {
-  const call = testbed
-    .clientAt({})
-    .start('Range', '{}', { timeoutMs: testbed.admin.timeoutMs, viaGateway: true });
+/** A way is there if it passes on any response of the store, even a rejection. */
+async function takesCalls(testbed: RecordTestbed, way: Setting['way']): Promise<boolean> {
+  const options = { timeoutMs: testbed.admin.timeoutMs, viaGateway: way === 'gateway' };
+  const call = testbed.clientAt({ way }).start('Range', '{}', options);
   await call.ended;
   return !isDisturbed(call) && call.error?.code !== 'unimplemented';
 }

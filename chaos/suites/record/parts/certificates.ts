@@ -13,8 +13,9 @@ import type { RunningCluster } from '../../../cluster/targets/target';
 import { clientTlsOf } from '../../../cluster/targets/tlsFiles';
 import { pollUntil } from '../../../time/wait';
 import { isDisturbed } from '../calls/admin';
-import { helpTextsOf, quickCluster, requireFlag } from '../calls/testbed';
+import { quickCluster } from '../calls/testbed';
 import type { Part, PartContext, Recording } from '../facts';
+import { flagChoicesOf, requireFlag } from './flags';
 
 const TIMEOUT_MS = 3_000;
 /** These stand for a file or a free port in the value of a flag. */
@@ -83,9 +84,9 @@ async function recordListeners(
   context: PartContext,
 ): Promise<void> {
   const { makeCluster, directory, signal } = context;
-  const helpTexts = await helpTextsOf(context);
   const wanted = Object.entries({ ...configurations[condition], '--listen-metrics-urls': URL });
-  requireFlag(helpTexts, wanted[0]![0]);
+  await requireFlag(context, wanted[0]![0]);
+  const allowed = await context.allowed(wanted.map(([name]) => name));
   const authority = new CertificateAuthority();
   const certificates = certificatesOf(authority);
   const listFile = resolve(directory, 'revoked.crl');
@@ -93,7 +94,7 @@ async function recordListeners(
   await writeFile(listFile, authority.revocationList());
   using ports = new PortReservation();
   const values = new Map<string, string>();
-  for (const [flag, value] of wanted.filter(([name]) => helpTexts[0]!.includes(`${name} `)))
+  for (const [flag, value] of wanted.filter(([name]) => allowed.includes(name)))
     values.set(
       flag,
       value === URL
@@ -104,7 +105,8 @@ async function recordListeners(
     );
   const flags = [...values].map((pair) => pair.join('='));
   const options = { ...quickCluster(1), authority, tls: true, certifiedUser: 'root', flags };
-  const hasProxy = values.has('--client-cert-auth') && helpTexts[0]!.includes('grpc-proxy');
+  const [help] = (await flagChoicesOf(context))!.helpTexts;
+  const hasProxy = values.has('--client-cert-auth') && help!.includes('grpc-proxy');
   const member = await (await makeCluster(directory, options)).start(signal);
   let cluster = member;
   try {

@@ -4,8 +4,10 @@ import type { ProfileName } from '../../../stage/workloads/profile';
 import { basicCallParts, otherCallParts } from '../calls/matrix';
 import type { Part } from '../facts';
 import { certificateParts } from './certificates';
+import { countersPart } from './counters';
 import { fileCallParts } from './fileCalls';
 import { flagsPart } from './flags';
+import { memoryPart } from './memory';
 import { planParts } from './plans';
 import { rowsPart } from './rows';
 import { upgradePart } from './upgrade';
@@ -18,12 +20,18 @@ export function partsOf(
   // Only the rows keep to the run's own keys.
   if (target.kind === 'endpoints') return [rowsPart];
   const isKubernetes = profile === 'kubernetes';
+  const ofApi = (...parts: readonly Part[]) => (isKubernetes ? [] : parts);
+  const { saved, drawn } = planParts(isKubernetes);
   return [
-    ...(isKubernetes ? [rowsPart] : [...basicCallParts, rowsPart, ...otherCallParts]),
+    flagsPart,
+    ...ofApi(...basicCallParts),
+    ...saved,
+    ...ofApi(countersPart, ...otherCallParts),
     ...(baseline ? [upgradePart(baseline)] : []),
     ...fileCallParts,
-    ...planParts(isKubernetes),
+    ...drawn,
     ...certificateParts,
-    flagsPart,
+    ...ofApi(memoryPart),
+    rowsPart,
   ];
 }

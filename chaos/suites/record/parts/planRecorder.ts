@@ -58,23 +58,34 @@ export class PlanRecorder implements Observer {
 
   /** Returns the facts in the order of the steps. The watches, which last to the end, come last. */
   facts(hasCrashed: boolean): readonly Fact[] {
-    const { plan, title } = this;
-    const facts = this.calls.flatMap(({ call, request, stepCount, mayWrite: writes }) => {
+    const facts = this.calls.flatMap((sent) => {
+      const { call, stepCount } = sent;
       const isWatch = call.rpc === 'Watch';
       if (hasCrashed && (isWatch || isDisturbed(call) || stepCount === this.stepCount)) return [];
-      const steps = isWatch ? plan.steps : plan.steps.slice(0, stepCount);
-      return (isWatch ? watchesOf(call) : [call]).map((one): Fact => ({
-        kind: 'call',
-        subject: call.rpc,
-        conditions: [`at step ${stepCount} of ${title} (${request})`],
-        seen: seenIn(one),
-        step: { plan: { ...plan, steps }, mayWrite: writes },
-      }));
+      return (isWatch ? watchesOf(call) : [call]).map((one) => this.factOf({ ...sent, call: one }));
     });
     const numbered = [...groupBy(facts, keyOf).values()].flatMap((same) =>
       same.map((fact, i) => (i === 0 ? fact : { ...fact, form: `number ${i + 1}` })),
     );
     return numbered.sort((a, b) => a.step!.plan.steps.length - b.step!.plan.steps.length);
+  }
+
+  /** The request that was sent last, which a crash has followed. */
+  get lastRequest(): Fact | undefined {
+    const last = this.calls.at(-1);
+    return last?.stepCount === this.stepCount ? this.factOf(last) : undefined;
+  }
+
+  private factOf({ call, request, stepCount, mayWrite: writes }: Sent & { call: WireCall }): Fact {
+    const { plan, title } = this;
+    const steps = call.rpc === 'Watch' ? plan.steps : plan.steps.slice(0, stepCount);
+    return {
+      kind: 'call',
+      subject: call.rpc,
+      conditions: [`at step ${stepCount} of ${title} (${request})`],
+      seen: seenIn(call),
+      step: { plan: { ...plan, steps }, mayWrite: writes },
+    };
   }
 
   private async untilQuiet(execution: Execution): Promise<void> {
@@ -86,10 +97,10 @@ export class PlanRecorder implements Observer {
   }
 }
 
-/** Divides a stream into its watches. When a store reports progress depends on timing. */
+/** Divides a stream into its watches. The progress of a whole stream depends on timing. */
 function watchesOf(call: WireCall): readonly WireCall[] {
   const messages = (call.messages as readonly WatchResponse[]).filter(
-    ({ created, canceled, events }) => created || canceled || events.length > 0,
+    ({ created, canceled, watchId }) => created || canceled || watchId >= 0n,
   );
   const watches = groupBy(messages, (one) => (one.created && one.canceled ? one : one.watchId));
   return watches.size === 0

@@ -70,6 +70,7 @@ export function planPart(title: string, plan: Plan, isResized = true): Part {
         recording.incidents.push({
           finding: crashFinding(failure.crash, 'explore', { trigger: 'client' }),
           lines,
+          request: observer.lastRequest,
         });
       else recording.failure = doubt ?? failure?.actual;
       if (failure?.symptom === 'no-reads' && own.steps.slice(0, stepCount).some(hasFault))
@@ -79,7 +80,7 @@ export function planPart(title: string, plan: Plan, isResized = true): Part {
 }
 
 /** The plans do not depend on the store, so that any two records can be compared. */
-export function planParts(isKubernetes: boolean): readonly Part[] {
+export function planParts(isKubernetes: boolean): Record<'saved' | 'drawn', readonly Part[]> {
   const store = {
     flags: offeredFlags({ helpTexts: [], listed: [], fixed: [] }),
     isKubernetes,
@@ -108,5 +109,5 @@ export function planParts(isKubernetes: boolean): readonly Part[] {
       plan.steps.every(isSequential);
     return isFit ? planPart(`the plan ${basename(file, '.json')}`, plan) : [];
   });
-  return [...saved, ...drawn];
+  return { saved: saved.map((part) => ({ ...part, isLeading: true })), drawn };
 }

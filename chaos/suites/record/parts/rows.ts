@@ -3,7 +3,7 @@ import type { ApiResult } from '../../../../reports';
 import { groupBy } from '../../../../src/base/helpers/lists';
 import type { Outcome } from '../../table/validation';
 import type { Part, Seen } from '../facts';
-import { abridged, seenIn, SET, withoutNumbers, type Rewrite } from '../observe';
+import { abridged, contentsOf, SET, withoutNumbers, type Rewrite } from '../observe';
 import { rowsOf } from '../../table/profiles';
 import { isDisturbed } from '../calls/admin';
 
@@ -27,7 +27,7 @@ function responsesIn({ calls, prefix }: NonNullable<Outcome['wire']>): Seen {
     const texts = same
       .filter((call) => !isDisturbed(call) || call === same.at(-1))
       .map((call) =>
-        Object.entries(seenIn(call, rewrite))
+        Object.entries(contentsOf(call, rewrite))
           .filter(
             ([field, value]) =>
               value !== SET && (OWN_DATA.test(rpc) || /^(?:outcome|error)/.test(field)),
@@ -63,6 +63,7 @@ export const rowsPart: Part = {
           isKubernetes,
         ),
     ));
+    recording.table = validated.table;
     recording.incidents.push(...validated.incidents);
     recording.failure = validated.table.stopReason;
     recording.isInconclusive = recording.failure !== undefined;

@@ -2,6 +2,7 @@
  * Rolls a cluster with keys, leases, users and former members from the baseline to a build, and
  * back. The baseline records this part too, as a rolling restart, which is the control.
  */
+import type { Rolls } from '../../../../reports/result/changes';
 import { isInternalError } from '../../../../src/base/helpers/internalError';
 import { crashOf } from '../../../stage/checks/crash';
 import { without } from '../../../plans/format/shapes';
@@ -105,9 +106,23 @@ async function recordRolls(
   }
 }
 
+/** Says how the upgrade and the rollback of a recording have ended. */
+export function rollsIn({ facts, failure, skipped }: Recording): Rolls {
+  const resultOf = (subject: string) => {
+    const seen = facts.get(`${subject}|`)?.seen;
+    return seen === undefined ? 'untested' : Object.keys(seen).length === 1 ? 'passed' : 'failed';
+  };
+  return {
+    upgrade: resultOf(UPGRADE),
+    rollback: resultOf(ROLLBACK),
+    reason: failure ?? skipped[0],
+  };
+}
+
 export function upgradePart(baseline: TargetChoice): Part {
   return {
     name: UPGRADE,
+    needsBoth: true,
     record: (recording, context) => recordRolls(baseline, recording, context),
   };
 }

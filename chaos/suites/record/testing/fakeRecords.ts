@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { changeSections } from '../../../../reports/result/changeText';
 import type { Build } from '../../../run/build';
 import { crashFinding } from '../../../stage/checks/crash';
-import { compareRecords } from '../compareRecords';
+import { compareRecords, type RecordOptions } from '../compareRecords';
 import type { Fact, Part, Recording, Seen } from '../facts';
 import { Recorder } from '../recorder';
-import { mergedRuns, parseRecord, recordText } from '../recordFile';
+import { mergedRuns } from '../stored/mergedRuns';
+import { parseRecord } from '../stored/read';
+import { recordText } from '../stored/write';
 import { resultsOfRecords } from '../results';
 
 /** Returns the facts of the run with this number. */
@@ -45,13 +47,13 @@ export const always =
   () =>
     facts;
 
-function recorderOf(behaviour: Behaviour): Recorder {
+function recorderOf(behaviour: Behaviour, cacheFile?: string): Recorder {
   let run = 0;
   const record: Build['record'] = ({ name }, recording) => {
     for (const fact of behaviour(run++, recording, name)) recording.add(fact);
     return Promise.resolve();
   };
-  return new Recorder({ record } as Build, place);
+  return new Recorder({ record, cacheFile: () => cacheFile } as unknown as Build, place);
 }
 
 export async function storedText(behaviour: Behaviour): Promise<string> {
@@ -61,30 +63,40 @@ export async function storedText(behaviour: Behaviour): Promise<string> {
   );
 }
 
+interface Options extends Pick<RecordOptions, 'hasTime' | 'stores' | 'onChange'> {
+  readonly names?: readonly string[];
+  readonly parts?: readonly object[];
+  readonly failsOnChange?: boolean;
+  /** That of the baseline, and that of the target. */
+  readonly cacheFiles?: readonly string[];
+}
+
 export async function compare(
   old: Behaviour | string,
   now: Behaviour,
-  { names = ['a'], failsOnChange = false, hasTime = (): boolean => true } = {},
+  { names = ['a'], failsOnChange = false, cacheFiles = [], parts, ...options }: Options = {},
 ) {
   const compared = await compareRecords({
-    parts: names.map((name) => ({ name }) as Part),
-    baseline: typeof old === 'string' ? parseRecord(old) : recorderOf(old),
-    target: recorderOf(now),
+    parts: (parts ?? names.map((name) => ({ name }))) as Part[],
+    baseline: typeof old === 'string' ? parseRecord(old) : recorderOf(old, cacheFiles[0]),
+    target: recorderOf(now, cacheFiles[1]),
     machine,
-    hasTime,
+    ...options,
     onProgress: () => undefined,
   });
   const results = resultsOfRecords(compared, { profile: 'etcd', failsOnChange });
-  const lines = changeSections({ baseline: { ...results, target: store } })
+  const sections = changeSections({ baseline: { ...results, target: store } });
+  const lines = sections
     .filter(({ kind }) => kind !== 'skipped')
     .flatMap(({ title, items }) =>
       items.map(({ text }) => `${title}: ${text.replace(/ \((failed|seen) .*/, '')}`),
     );
-  return { ...results, lines };
+  const examples = sections.flatMap(({ items }) => items.map(({ example = [] }) => example));
+  return { ...results, lines, examples };
 }
 
 export const crashing =
-  (caller = 'main.serve'): Behaviour =>
+  (caller = 'main.serve', formerSignatures: readonly string[] = []): Behaviour =>
   (_, recording) => {
     const crash = {
       process: 'm1',
@@ -93,13 +105,16 @@ export const crashing =
       reason: 'nil',
       function: 'kv.sort',
       caller,
+      formerSignatures,
     };
+    const request = call('Range', { outcome: 'crash' }, { form: 'sort_order=99' });
     recording.incidents.push({
       finding: crashFinding(crash, ''),
       lines: ['sort_order=99'],
       subject: 'Range',
+      request,
     });
-    return [call('Put', served), call('Range', { outcome: 'crash' }, { form: 'sort_order=99' })];
+    return [call('Put', served), request];
   };
 export const surviving = always(
   call('Put', served),

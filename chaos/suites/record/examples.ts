@@ -1,0 +1,105 @@
+/** Shows a change as a diff: a request and its conditions, the old response and the new one. */
+import { counted, listed, shortened } from '../../../src/base/helpers/words';
+import { isRequest, requestOf, type Plan } from '../../plans/format/plan';
+import { describePlanned } from '../../plans/format/traits';
+import { callIn } from './calls/call';
+import { isOfOutcome, type Difference } from './differences';
+import { keyOf, type Fact, type Seen } from './facts';
+import { DETAIL } from './observe';
+import { fieldAt, requestText, valueText } from './schemaText';
+import { activityOf, distinct, type Group } from './titles';
+
+const VALUE_LENGTH_MAX = 200;
+const FIELDS_MAX = 6;
+const STEPS_MAX = 8;
+const NAMES_MAX = 8;
+
+function placeOf(fact: Fact): string {
+  const { kind, subject, form, conditions = [] } = fact;
+  if (kind === 'allocation') return `each ${form}`;
+  const what =
+    kind === 'files' ? [`during ${activityOf(fact)}`] : [subject, form && `with ${form}`];
+  return [...what, ...conditions].filter(Boolean).join(' ');
+}
+
+/** Returns the status of a response, and the first of the fields that hold its data. */
+function responseText({ outcome = 'not sent', code, error, ...fields }: Seen): string {
+  const contents = Object.entries(fields)
+    .filter(([field]) => !DETAIL.test(field) && !/header\.|^after\./.test(field))
+    .map((pair) => pair.join(': '));
+  const details = code ? [code, error].filter(Boolean).join(': ') : (error ?? contents.join('; '));
+  return details ? `${outcome} (${shortened(details, code ? VALUE_LENGTH_MAX : 50)})` : outcome;
+}
+
+/** Returns the old and the new text of a field. An effect keeps only the parts that differ. */
+function sidesOf(difference: Difference): readonly string[] {
+  const { fact, before, field } = difference;
+  const sides = [before, fact.seen];
+  if (isOfOutcome(difference) || fact.kind === 'crash') return sides.map(responseText);
+  if (field === 'result')
+    return sides.map(({ result, how }) => [result, how].filter(Boolean).join(': '));
+  const parts = sides.map((seen) => seen[field]?.split('; ') ?? []);
+  const absence =
+    fact.kind === 'counter' ? '0' : field.startsWith('after.') ? 'as before' : 'absent';
+  return parts.map((own, i) => {
+    const text = own.filter((part) => !parts[1 - i]!.includes(part)).join('; ') || own.join('; ');
+    const value = valueText(fieldAt(fact.subject, field), text || absence);
+    return `${field}: ${shortened(value, VALUE_LENGTH_MAX)}`;
+  });
+}
+
+export function describeDifference(difference: Difference): string {
+  return `${placeOf(difference.fact)}: was ${sidesOf(difference).join(', and is now ')}`;
+}
+
+function stepsText({ steps }: Plan): string {
+  const texts = steps.map((step) => (isRequest(step) ? describePlanned(requestOf(step)) : step.f));
+  const skipped = texts.length > STEPS_MAX ? [counted(texts.length - STEPS_MAX, 'step')] : [];
+  return [...skipped, ...texts.slice(-STEPS_MAX).map((text) => shortened(text, 60))].join('; ');
+}
+
+function requestLines(fact: Fact): readonly string[] {
+  const { conditions = [], step } = fact;
+  const call = callIn(fact);
+  if (call === undefined)
+    return [
+      placeOf(fact),
+      ...(step?.plan.steps.length ? [`the plan: ${stepsText(step.plan)}`] : []),
+    ];
+  const { rpc, request } = call;
+  return [[rpc.name, requestText(rpc.input, request), ...conditions].join(' ')];
+}
+
+/** Says where else a change shows: in other settings of its request, and in other requests. */
+function reachOf([{ fact: first }]: Group, all: readonly Difference[]): readonly string[] {
+  const others = all.filter(({ fact }) => keyOf(fact) !== keyOf(first));
+  const count = distinct(others, ({ fact }) => keyOf(fact)).length;
+  const subjects = distinct(others, ({ fact }) => fact.subject);
+  return count === 0
+    ? []
+    : [`also in ${counted(count, 'other case')} of ${listed(subjects, NAMES_MAX)}`];
+}
+
+/** `all` has the differences that were not confirmed, or have another direction, too. */
+export function exampleOf(confirmed: Group, all: readonly Difference[]): readonly string[] {
+  const [first] = confirmed;
+  const { fact, before, field, incident } = first;
+  const { kind } = fact;
+  // Only the entry of a crash itself knows whether its request may be shown.
+  const isFatal = kind !== 'crash' && fact.seen['outcome'] === 'crash';
+  if (first.direction === 'old' || isFatal) return [];
+  if (kind === 'crash' && !incident?.request) return incident ? [incident.finding.observed] : [];
+  const isList = (kind === 'flag' || kind === 'metric') && !isOfOutcome(first);
+  if (isList && !(field in before && field in fact.seen && confirmed.length === 1)) return [];
+  const shown = all.filter((one) => one.fact === fact).slice(0, FIELDS_MAX);
+  // The fields of what is absent need no lines.
+  const isImplied = (one: Difference, seen: Seen): boolean =>
+    !(one.field in seen) && shown.some((other) => one.field.startsWith(`${other.field}.`));
+  const diff = [before, fact.seen].flatMap((seen, i) =>
+    shown.flatMap((one) => (isImplied(one, seen) ? [] : `${'-+'[i]} ${sidesOf(one)[i]}`)),
+  );
+  if (isList || kind === 'row') return diff;
+  if (incident?.request)
+    return [...requestLines(incident.request), ...diff, incident.finding.observed];
+  return [...requestLines(fact), ...diff, ...reachOf(confirmed, all)];
+}

@@ -1,0 +1,70 @@
+/** Gives a change the names by which known.yaml accepts it. Users have stored these names. */
+import { crc32 } from 'node:zlib';
+
+import { isOfOutcome, type Difference } from './differences';
+import { keyOf, type Seen } from './facts';
+import { abridged } from './observe';
+import { nameOfCounter } from './parts/counters';
+import type { Group } from './titles';
+
+/** A change of several things gets their checksum, since older entries list no facts. */
+export function signatureOf(differences: Group): string {
+  const [first] = differences;
+  const { kind } = first.fact;
+  const isList = kind === 'metric' || kind === 'flag';
+  const things = [
+    ...new Set(differences.map(({ fact, field }) => (isList ? field : fact.subject))),
+  ].sort();
+  const isCounted =
+    things.length > 1 &&
+    kind !== 'crash' &&
+    (kind !== 'call' || (first.direction === 'worse' && isOfOutcome(first)));
+  return nameOf(first) + (isCounted ? `+${checksumOf(things.join())}` : '');
+}
+
+/** An entry may list hundreds of these, so they are short. */
+export function checksumOfFact({ fact, field }: Difference): string {
+  return crc32([keyOf(fact), field, abridged(fact.seen[field] ?? '')].join())
+    .toString(36)
+    .slice(-5);
+}
+
+export function checksumOf(text: string): string {
+  return crc32(text).toString(16).padStart(8, '0');
+}
+
+function nameOf(difference: Difference): string {
+  const { fact, before, field, cause, direction, incident } = difference;
+  const { kind, subject, form = '', seen: now } = fact;
+  if (kind === 'crash') return incident?.finding.signature ?? cause;
+  if (kind === 'row') return direction === 'neutral' ? `rows:${field}` : subject;
+  if (kind === 'counter') return `counter:${nameOfCounter(field)}`;
+  if (kind === 'allocation') return `allocation:${field}`;
+  if (kind !== 'call' || !/^\w+$/.test(subject))
+    return [
+      kind,
+      ...(kind === 'metric' || kind === 'flag' ? [] : [subject]),
+      ...(kind === 'certificate' ? [form] : [form, field].filter(Boolean)),
+    ]
+      .map((text) => text.match(/\w+/g)!.join('-'))
+      .join(':');
+  // The names below are older than records, and known.yaml files have them.
+  if (field === 'error') return `error:${wordsOf(before)}:${wordsOf(now)}`;
+  if (field.startsWith('after.')) return `${subject}.${field}`;
+  if (!isOfOutcome(difference))
+    return [subject, ...field.split('.')]
+      .slice(-2)
+      .join('.')
+      .replace(/^response(?=[A-Z])/, '');
+  if ([before, now].some(({ code }) => code === 'unimplemented')) return `${subject}:unimplemented`;
+  const names = [before, now].map((seen) =>
+    seen['code'] ? `${seen['code']}-${wordsOf(seen)}` : seen['outcome']!.replace(' ', '-'),
+  );
+  return [names.includes('served') ? subject : 'error', ...names].join(':');
+}
+
+/** Returns the first words of an error, without the values that it quotes. */
+function wordsOf({ error = '' }: Seen): string {
+  const words = error.replaceAll(/"[^"]*"|\b(?:N|REDACTED)\b/g, '').match(/\b[a-z]+\b/gi) ?? [];
+  return words.slice(0, 8).join('-');
+}
