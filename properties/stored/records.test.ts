@@ -48,3 +48,15 @@ it('the record of 906cbd41 opens whole, and its rows are compared with those of 
   expect([...record.values()].flatMap(({ facts }) => [...facts])).toHaveLength(296);
   expect(record.get(rowsPart.name)?.facts.size).toBeGreaterThan(0);
 });
+
+it('the record of 4685e2a2 opens whole', () => {
+  const stored = gunzipSync(readFileSync(storedBy('4685e2a2', 'record.jsonl.gz'))).toString();
+  const record = parseRecord(stored);
+  expect([...record.values()].flatMap(({ facts }) => [...facts])).toHaveLength(13929);
+  expect(
+    record.get('calls by caller')!.facts.get('Range|limit=2|for a user who may only read'),
+  ).toMatchObject({
+    seen: { outcome: 'served', 'kvs.key': 'a, ab', more: 'true' },
+  });
+  expect(parseRecord(recordText(record))).toEqual(record);
+});

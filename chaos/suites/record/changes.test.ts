@@ -28,13 +28,15 @@ describe('an example', () => {
         call('Range', served),
         call('Range', seen, { form: 'limit=2', conditions: [callers.reader, 'at a follower'] }),
         call('Range', seen, { form: 'limit=2', conditions: [callers.reader] }),
+        call('Range', seen, { form: 'limit=2', conditions: [callers.root] }),
       );
     expect((await compare(build({ ...served, count: '3' }), build(denied))).examples).toEqual([
       [
         'Range {key: "a", range_end: "c", limit: 2} for a user who may only read',
         '- served (count: 3)',
         '+ denied (permissionDenied: permission denied)',
-        'also in 1 other case of Range',
+        'also for root',
+        '3 cases in all, of Range',
       ],
     ]);
   });
@@ -99,6 +101,14 @@ describe('two facts share an entry', () => {
     expect(await linesOf(build('1'), build('2'))).toHaveLength(2);
   });
 
+  it('but not if two calls are now denied to different callers', async () => {
+    const build = (seen: Seen) => [
+      ...['Alarm', 'Status'].map((name) => call(name, seen, { conditions: [callers.guest] })),
+      call('Status', seen, { conditions: [callers.reader] }),
+    ];
+    expect(await linesOf(build(served), build(denied))).toHaveLength(2);
+  });
+
   it('and a field that changes only with another is in the example of that one', async () => {
     const build = (order: string) =>
       always(call('Range', { 'kvs.key': order, 'kvs.value': order }));
@@ -107,7 +117,7 @@ describe('two facts share an entry', () => {
   });
 });
 
-it('the heading states the versions, in place of an entry, unless their change fails the run', async () => {
+it('the versions have the heading, and an entry only if their change fails the run', async () => {
   const builds = [always(status('3.7.5', { leader: 'set' })), always(status('3.7.6'))] as const;
   const textsOf = async (failsOnChange: boolean) => {
     const baseline = {
@@ -122,7 +132,7 @@ it('the heading states the versions, in place of an entry, unless their change f
   expect(await textsOf(true)).toHaveLength(2);
 });
 
-it('what stops a member comes first, with every removal, and malformed requests come last', async () => {
+it('every removed flag comes first, and malformed requests come last', async () => {
   const flags = Array.from('abcdefgh', (letter) => `--${letter}`);
   const help = (names: string[], form = '') =>
     call('--help', Object.fromEntries(names.map((one) => [one, 'none'])), { kind: 'flag', form });

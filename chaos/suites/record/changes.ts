@@ -15,8 +15,8 @@ import { callers } from './calls/settings';
 import { fieldsThatDiffer, isOfOutcome, LISTED, type Difference } from './differences';
 import { describeDifference, exampleOf } from './examples';
 import { crashLocationOf, factKinds, keyOf } from './facts';
-import { checksumOf, checksumOfFact, signatureOf } from './names';
-import { predicateOf, titleOf } from './titles';
+import { checksumOf, checksumsOfFacts, signatureOf } from './names';
+import { mannerOf, titleOf } from './titles';
 
 export interface Decided extends Difference {
   /** Absent if an earlier part has confirmed the same change. */
@@ -50,7 +50,7 @@ export type MayDisclose = (finding: Finding, side: Side) => boolean;
 type Same = readonly Decided[];
 
 const LINES_MAX = 12;
-/** If this many calls lose one outcome with a login, way or state, then that is what has changed. */
+/** If this many calls lose one outcome with a login, way or state, then that has changed. */
 const SWEEPING_CALLS_MIN = 10;
 
 export function changesOf(decided: Same, mayDisclose: MayDisclose): readonly Change[] {
@@ -87,9 +87,7 @@ function withCallsJoined(groups: readonly Same[], decided: Same): readonly Same[
     if (field.startsWith('after.') && conditions.length > 0) return [field, ...conditions].join();
     const [was, is] = [before['outcome'], seen['outcome']];
     if (kind !== 'call' || (was === 'denied') === (is === 'denied')) return group;
-    return [was, is].includes('served')
-      ? predicateOf(confirmedIn(group))
-      : [is, ...conditions].join();
+    return [was, is].includes('served') ? mannerOf(confirmedIn(group)) : [is, ...conditions].join();
   });
   return [...joined.values()].map((same) => simplestFirst(same.flat()));
 }
@@ -137,9 +135,9 @@ function compareRanks(a: Ranks, b: Ranks): number {
   return a.map((rank, i) => Number(rank) - Number(b[i])).find(Boolean) ?? 0;
 }
 
-function harmOf({ differences: [{ direction, fact, cause }] }: Change): Ranks {
+function harmOf({ differences: [{ direction, fact, cause }], ...change }: Change): Ranks {
   const kind = factKinds.indexOf(cause === LISTED ? 'metric' : fact.kind);
-  return [direction !== 'worse', kind, fact.step !== undefined];
+  return [direction !== 'worse', change.isMalformed, kind, fact.step !== undefined];
 }
 
 function simplestFirst(group: Same): Same {
@@ -184,7 +182,7 @@ function changeOf(group: Same, mayDisclose: MayDisclose): Change {
     ...named,
     differences,
     example: isPrivate ? [] : exampleOf(differences, group),
-    facts: [...new Set(group.filter((one) => one.direction === direction).map(checksumOfFact))],
+    facts: checksumsOfFacts(group.filter((one) => one.direction === direction)),
     isMalformed: group.every((one) => one.direction !== direction || isMalformed(one)),
     lines:
       (incident && withSteps(incident.lines).lines) ??

@@ -87,7 +87,7 @@ describe('one change is one line', () => {
       '--help',
       { '--max-wals': "'5'" },
       { '--max-wals': "'1'" },
-      'The flag --max-wals has another default in the help',
+      'The help gives --max-wals another default',
     ],
     ['call', 'Status', { version: '2' }, { version: '1' }, 'Status returns a lower version'],
     ['call', 'Put', rejected, served, 'Put is now served'],

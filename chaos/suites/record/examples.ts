@@ -7,7 +7,7 @@ import { isOfOutcome, type Difference } from './differences';
 import { keyOf, type Fact, type Seen } from './facts';
 import { DETAIL } from './observe';
 import { fieldAt, requestText, valueText } from './schemaText';
-import { activityOf, distinct, type Group } from './titles';
+import { activityOf, distinct, settingsOf, type Group } from './titles';
 
 const VALUE_LENGTH_MAX = 200;
 const FIELDS_MAX = 6;
@@ -44,12 +44,19 @@ function sidesOf(difference: Difference): readonly string[] {
   return parts.map((own, i) => {
     const text = own.filter((part) => !parts[1 - i]!.includes(part)).join('; ') || own.join('; ');
     const value = valueText(fieldAt(fact.subject, field), text || absence);
-    return `${field}: ${shortened(value, VALUE_LENGTH_MAX)}`;
+    return shortened(value, VALUE_LENGTH_MAX);
   });
 }
 
+/** A status, and the result of a row, need no name. */
+function labelOf(difference: Difference, ending: string): string {
+  const { field } = difference;
+  return isOfOutcome(difference) || field === '' || field === 'result' ? '' : field + ending;
+}
+
 export function describeDifference(difference: Difference): string {
-  return `${placeOf(difference.fact)}: was ${sidesOf(difference).join(', and is now ')}`;
+  const sides = sidesOf(difference).join(', and is now ');
+  return `${placeOf(difference.fact)}: ${labelOf(difference, ' ')}was ${sides}`;
 }
 
 function stepsText({ steps }: Plan): string {
@@ -70,14 +77,18 @@ function requestLines(fact: Fact): readonly string[] {
   return [[rpc.name, requestText(rpc.input, request), ...conditions].join(' ')];
 }
 
-/** Says where else a change shows: in other settings of its request, and in other requests. */
-function reachOf([{ fact: first }]: Group, all: readonly Difference[]): readonly string[] {
-  const others = all.filter(({ fact }) => keyOf(fact) !== keyOf(first));
-  const count = distinct(others, ({ fact }) => keyOf(fact)).length;
-  const subjects = distinct(others, ({ fact }) => fact.subject);
-  return count === 0
-    ? []
-    : [`also in ${counted(count, 'other case')} of ${listed(subjects, NAMES_MAX)}`];
+/** Says where else a change shows: in other settings of its request, and in other cases. */
+function reachOf(confirmed: Group, all: readonly Difference[]): readonly string[] {
+  const [{ fact: first }] = confirmed;
+  const settings = first.step ? [] : settingsOf(confirmed).slice(1);
+  const count = distinct(all, ({ fact }) => keyOf(fact)).length;
+  const subjects = distinct(all, ({ fact }) => fact.subject);
+  return [
+    ...(settings.length > 0 ? [`also ${listed(settings)}`] : []),
+    ...(count > 1 + settings.length
+      ? [`${count} cases in all, of ${listed(subjects, NAMES_MAX)}`]
+      : []),
+  ];
 }
 
 /** `all` has the differences that were not confirmed, or have another direction, too. */
@@ -96,7 +107,9 @@ export function exampleOf(confirmed: Group, all: readonly Difference[]): readonl
   const isImplied = (one: Difference, seen: Seen): boolean =>
     !(one.field in seen) && shown.some((other) => one.field.startsWith(`${other.field}.`));
   const diff = [before, fact.seen].flatMap((seen, i) =>
-    shown.flatMap((one) => (isImplied(one, seen) ? [] : `${'-+'[i]} ${sidesOf(one)[i]}`)),
+    shown.flatMap((one) =>
+      isImplied(one, seen) ? [] : `${'-+'[i]} ${labelOf(one, ': ')}${sidesOf(one)[i]}`,
+    ),
   );
   if (isList || kind === 'row') return diff;
   if (incident?.request)

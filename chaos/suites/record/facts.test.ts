@@ -93,7 +93,8 @@ it('counters are recorded without durations, sizes and the runtime', () => {
 
 it('a flag is deprecated only if its own paragraph says that it is', () => {
   const help =
-    '  --a\n    Deprecated in v3.6.\n  --b\n    Will be deprecated.\n  --c\n    Good.\n\nProxy (Deprecated):\n';
+    '  --a\n    Deprecated in v3.6.\n  --b\n    Will be deprecated.\n' +
+    '  --c\n    Good.\n\nProxy (Deprecated):\n';
   expect(Object.keys(deprecatedIn(`Usage\n${help}`))).toEqual(['--a']);
 });
 

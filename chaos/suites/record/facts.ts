@@ -167,7 +167,7 @@ export interface Part {
   readonly isEssential?: boolean;
   /** Set for the parts that show most changes. They run before the others. */
   readonly isLeading?: true;
-  /** Set if it takes so long that it must start early. */
+  /** Set if it takes so long that it must start early, and go on beside the part that is alone. */
   readonly isLong?: true;
   /** Set if its facts depend on the other build too, so that no cache may keep them. */
   readonly needsBoth?: true;

@@ -1,9 +1,10 @@
 /** Gives a change the names by which known.yaml accepts it. Users have stored these names. */
 import { crc32 } from 'node:zlib';
 
+import { callers, ways } from './calls/settings';
 import { isOfOutcome, type Difference } from './differences';
 import { keyOf, type Seen } from './facts';
-import { abridged } from './observe';
+import { abridged, DETAIL } from './observe';
 import { nameOfCounter } from './parts/counters';
 import type { Group } from './titles';
 
@@ -22,8 +23,18 @@ export function signatureOf(differences: Group): string {
   return nameOf(first) + (isCounted ? `+${checksumOf(things.join())}` : '');
 }
 
+/** Older entries lack the facts that were added later, so those count only if they are alone. */
+export function checksumsOfFacts(differences: readonly Difference[]): readonly string[] {
+  const later: readonly string[] = [callers.laggard, ways.peer];
+  const older = differences.filter(
+    ({ fact, field }) =>
+      !DETAIL.test(field) && !fact.conditions?.some((one) => later.includes(one)),
+  );
+  return [...new Set((older.length > 0 ? older : differences).map(checksumOfFact))];
+}
+
 /** An entry may list hundreds of these, so they are short. */
-export function checksumOfFact({ fact, field }: Difference): string {
+function checksumOfFact({ fact, field }: Difference): string {
   return crc32([keyOf(fact), field, abridged(fact.seen[field] ?? '')].join())
     .toString(36)
     .slice(-5);

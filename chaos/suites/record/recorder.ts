@@ -163,21 +163,28 @@ export async function forEachPart(
   parts: readonly Part[],
   { cores, clusterCount }: { readonly cores: number; readonly clusterCount: number },
   work: (part: Part) => Promise<void>,
-  untilIdle?: (next: Part) => Promise<unknown>,
+  untilIdle?: () => Promise<unknown>,
 ): Promise<void> {
   const length = Math.min(CLUSTERS_MAX, CLUSTERS_PER_CORE * cores) / clusterCount;
   const groups = groupBy(parts, (part) => (part.isAlone ? part : part.isLeading));
-  for (const group of groups.values()) {
-    const queue = group.toSorted((a, b) => Number(!a.isLong) - Number(!b.isLong));
-    const lane = async (): Promise<void> => {
-      try {
-        while (queue.length > 0) await work(queue.shift()!);
-      } finally {
-        // After an error, no further part starts.
-        queue.length = 0;
-      }
-    };
-    await untilIdle?.(group[0]!);
-    await settleAll(Array.from({ length: Math.max(1, length) }, lane));
-  }
+  const long: Promise<void>[] = [];
+  const runGroups = async (): Promise<void> => {
+    for (const group of groups.values()) {
+      const queue = group.filter(({ isLong }) => !isLong);
+      const lane = async (): Promise<void> => {
+        try {
+          while (queue.length > 0) await work(queue.shift()!);
+        } finally {
+          // After an error, no further part starts.
+          queue.length = 0;
+        }
+      };
+      await untilIdle?.();
+      long.push(...group.filter(({ isLong }) => isLong).map(work));
+      // The error is reported below.
+      for (const one of long) one.catch(() => undefined);
+      await settleAll(Array.from({ length }, lane));
+    }
+  };
+  await runGroups().finally(() => settleAll(long));
 }

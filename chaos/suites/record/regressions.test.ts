@@ -1,6 +1,7 @@
 /** Tests which changes of a record fail a run, and how far their acceptance reaches. */
 import { decide, overallVerdict, parseKnownFailures, updateKnown } from '../../../reports';
 import { changeSections } from '../../../reports/result/changeText';
+import { callers } from './calls/settings';
 import type { Fact, Seen } from './facts';
 import {
   always,
@@ -93,6 +94,17 @@ describe('an accepted change', () => {
       ...rejecting(...limits),
     );
     expect(overallVerdict(properties)).toBe(verdict);
+  });
+
+  it('still covers its request in a setting that the record has gained since', async () => {
+    const build = (seen: Seen) =>
+      always(
+        ...[[], [callers.laggard]].map((conditions) =>
+          call('Range', seen, { form: 'limit=9', conditions }),
+        ),
+      );
+    const { checks } = await compare(build(served), build(rejected));
+    expect(checks[0]!.finding!.facts).toEqual(['9d00n']);
   });
 
   it('keeps the checksums that known.yaml files have stored', async () => {

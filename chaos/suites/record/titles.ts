@@ -44,11 +44,21 @@ function whereOf({ conditions = [], step }: Fact): string {
   return step ? ' in a plan' : ['', ...conditions].join(' ');
 }
 
+/** Returns the simplest settings in which the first request of a change differs. */
+export function settingsOf(group: Group): readonly string[] {
+  const [{ fact: first }] = group;
+  const alike = group.filter(
+    ({ fact: { subject, form, conditions } }) =>
+      subject === first.subject &&
+      form === first.form &&
+      conditions?.length === first.conditions?.length,
+  );
+  return distinct(alike, ({ fact }) => fact.conditions?.join(' ') ?? '');
+}
+
 /** Names what a call needs, if exactly the callers who lack that are affected. */
-function requirementOf([{ fact: first }, ...others]: Group): string | undefined {
-  const settings = [first, ...others.map(({ fact }) => fact)]
-    .filter(({ subject, form }) => subject === first.subject && form === first.form)
-    .flatMap(({ conditions = [] }) => (conditions.length === 1 ? conditions : []));
+function requirementOf(group: Group): string | undefined {
+  const settings = settingsOf(group);
   const users = [callers.guest, callers.reader, callers.writer, callers.editor];
   if (users.every((one) => settings.includes(one)) && !settings.includes(callers.root))
     return 'the root role';
@@ -59,7 +69,7 @@ function requirementOf([{ fact: first }, ...others]: Group): string | undefined 
 }
 
 /** Completes a sentence whose subject is the first call of a group, or `count` calls like it. */
-export function predicateOf(group: Group, count = 1): string {
+function predicateOf(group: Group, count = 1): string {
   const [first] = group;
   const { fact, before, field } = first;
   const verb = (one: string, several = one.slice(0, -1)): string => plural(count, one, several);
@@ -83,6 +93,12 @@ export function predicateOf(group: Group, count = 1): string {
   return requirement
     ? `${formOf(fact)} ${is === 'denied' ? 'now' : 'no longer'} ${verb('needs')} ${requirement}`
     : sentence(`${verb('is', 'are')} now ${is}`);
+}
+
+/** Two calls have changed alike if this text is equal for them. */
+export function mannerOf(group: Group): string {
+  const settings = settingsOf(group).filter((one) => one !== callers.laggard);
+  return [predicateOf(group), requirementOf(group) ?? settings].join();
 }
 
 /** The title names the calls that have changed just as the first has. */
@@ -115,9 +131,13 @@ function listTitle(group: Group): string {
   if (is === undefined) return `Removed ${things}${where}: ${names.join(', ')}`;
   if (is === UNLISTED)
     return `The help no longer lists ${listed(names)}, which the build still accepts`;
-  if (was !== undefined && was !== UNLISTED)
-    return `The ${things} ${field} has ${fact.kind === 'flag' ? 'another default in the help' : `another type or other labels${where}`}`;
-  return `${fact.kind === 'flag' ? 'The help now lists' : `New ${things}${where}:`} ${listed(names, NAMES_MAX)}`;
+  const isAdded = was === undefined || was === UNLISTED;
+  const added = listed(names, NAMES_MAX);
+  if (fact.kind === 'flag')
+    return isAdded ? `The help now lists ${added}` : `The help gives ${field} another default`;
+  return isAdded
+    ? `New ${things}${where}: ${added}`
+    : `${field} has another type or labels${where}`;
 }
 
 function filesTitle(group: Group): string {

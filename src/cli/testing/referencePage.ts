@@ -31,8 +31,8 @@ const environmentVariables: Readonly<Record<string, string>> = {
   CRUCIBLE_LOG_MIB: 'Size limit for the log of each process that a run starts. Default 32.',
   CRUCIBLE_PLAN_SCALE: 'Multiplies the limits on the size of a plan. Default 1.',
   'CRUCIBLE_CACHE XDG_CACHE_HOME':
-    'The first names the folder for [cached records](../ci/record.md#the-cache), or turns the cache ' +
-    'off if it is empty. Default: `raft-crucible` in the second, or in `~/.cache`.',
+    'The first names the folder for [cached records](../ci/record.md#the-cache), or turns ' +
+    'the cache off if it is empty. Default: `raft-crucible` in the second, or in `~/.cache`.',
   NO_COLOR: 'Turns colours off.',
   DOCKER_HOST: 'The Docker Engine for containers.',
   'GITHUB_SERVER_URL GITHUB_REPOSITORY GITHUB_RUN_ID CI_JOB_URL': 'Default of `--report-url`.',

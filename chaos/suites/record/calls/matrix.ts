@@ -1,6 +1,6 @@
 /**
  * Says which forms of the calls are sent in which settings. The whole product is too large, so
- * every valid form meets each caller, way and state, and the ordinary forms meet each pair of those.
+ * every valid form meets each caller, way and state, and the ordinary forms meet each pair.
  */
 import type { Part } from '../facts';
 import { CallRecorder, type Round } from './callRecorder';

@@ -1,3 +1,4 @@
+/** Tests that the stored form of a record loses nothing, although it states only differences. */
 import fc from 'fast-check';
 
 import { keyOf, type StoredRecord } from '../facts';

@@ -1,4 +1,4 @@
-/** Writes a record in the newest format, and gives each fact the base from which it differs least. */
+/** Writes a record in the newest format. Each fact gets the base from which it differs least. */
 import { addTo, groupBy, inChunks } from '../../../../src/base/helpers/lists';
 import type { StoredFact, StoredRecord } from '../facts';
 import { EarlierFacts, formats, namedBases, type Base, type FactLine, type Texts } from './format';
