@@ -93,7 +93,7 @@ function summaryOf(api: ApiTable): readonly string[] {
     stopReason && `Not all rows were tested: ${stopReason}`,
     knownCount > 0 && `Accepted as known: ${counted(knownCount, 'failed row')}`,
     before.length > 0 && `The baseline: ${tally(before)}`,
-    `${storeOf(api)}: ${tally(findings.map(({ result }) => result))}`,
+    findings.length > 0 && `${storeOf(api)}: ${tally(findings.map(({ result }) => result))}`,
     record && describeRecord(record),
     api.sinceRecord && newCount > 0
       ? `Not accepted: ${counted(newCount, 'failure')} in the table. Beside that: ${headline}`

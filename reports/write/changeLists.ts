@@ -54,7 +54,7 @@ export function changeMarkup(report: Changes): Markup | undefined {
   const lists = changeSections(report).map(({ kind, title, items }) => {
     const entries = items.map(({ text, example = [], lines }) => [
       text,
-      example.length > 0 && tag('pre', example.join('\n')),
+      example.length > 0 && tag('pre', example.map(printable).join('\n')),
       lines && collapsible('Details', tag('pre', lines.join('\n'))),
     ]);
     const list = tag('ul.remarks', tags('li', entries));
