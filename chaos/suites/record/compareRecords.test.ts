@@ -180,6 +180,11 @@ it('a wrong row that the baseline cannot test does not pass', async () => {
   expect(findings).toMatchObject([{ signature: 'put and get', outcome: 'untried' }]);
 });
 
+it('a text that differs only in the number of its spaces is no change', async () => {
+  const build = (errors: string) => always(call('Status', { errors }));
+  expect((await compare(build('id:1 alarm:X'), build('id:1  alarm:X'))).lines).toEqual([]);
+});
+
 describe('a difference must recur', () => {
   it('so equal builds with a value that a race sets have no change', async () => {
     const random = new Random('races');

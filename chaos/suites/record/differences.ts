@@ -50,10 +50,11 @@ const dataFields = [
 /** A measured amount counts as changed from this factor on, and a rerun must show most of it. */
 const allocationFactors = { first: 2, rerun: 1.6 };
 
+/** Go's protobuf library prints one space or two, by a checksum of the binary. */
 export function isSame(one: string | undefined, other: string | undefined): boolean {
-  return (
-    one === other || (one !== undefined && other !== undefined && abridged(one) === abridged(other))
-  );
+  if (one === other || one === undefined || other === undefined) return one === other;
+  const spaced = (text: string): string => text.replaceAll(/ +/g, ' ');
+  return abridged(one) === abridged(other) || spaced(one) === spaced(other);
 }
 
 export function fieldsThatDiffer(before: Seen, now: Seen): readonly string[] {

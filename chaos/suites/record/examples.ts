@@ -99,7 +99,8 @@ export function exampleOf(confirmed: Group, all: readonly Difference[]): readonl
   // Only the entry of a crash itself knows whether its request may be shown.
   const isFatal = kind !== 'crash' && fact.seen['outcome'] === 'crash';
   if (first.direction === 'old' || isFatal) return [];
-  if (kind === 'crash' && !incident?.request) return incident ? [incident.finding.observed] : [];
+  const { title, observed = title } = incident?.finding ?? {};
+  if (kind === 'crash' && !incident?.request) return observed === title ? [] : [observed!];
   const isList = (kind === 'flag' || kind === 'metric') && !isOfOutcome(first);
   if (isList && !(field in before && field in fact.seen && confirmed.length === 1)) return [];
   const shown = all.filter((one) => one.fact === fact).slice(0, FIELDS_MAX);

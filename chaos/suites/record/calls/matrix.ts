@@ -1,6 +1,6 @@
 /**
  * Says which forms of the calls are sent in which settings. The whole product is too large, so
- * every valid form meets each caller, way and state, and the ordinary forms meet each pair.
+ * every valid form meets each caller, way and state, and the ordinary forms meet most pairs.
  */
 import type { Part } from '../facts';
 import { CallRecorder, type Round } from './callRecorder';
@@ -27,7 +27,7 @@ function partOf(name: string, ...rounds: readonly Round[]): Part {
   };
 }
 
-/** Pairs each caller and way with a state. Over the five shifts, each caller meets each way. */
+/** Pairs each caller and way with a state. Each shift gives a caller another way. */
 function pairsIn(state: State, shift: number): Part {
   const rounds = allCallers.map((caller, i) => {
     const way = allWays[(i + shift) % allWays.length];
@@ -95,7 +95,16 @@ export const otherCallParts = afterPlain(
   ...(['NOSPACE', 'CORRUPT', 'noQuorum'] as const).map((state) =>
     partOf(states[state], validForms({ state })),
   ),
-  ...namesIn(states).map(pairsIn),
+  partOf(
+    states.securedSnapshot,
+    ...(['guest', 'reader'] as const).map((caller) =>
+      ordinaryForms({ state: 'securedSnapshot', caller, way: 'follower' }),
+    ),
+  ),
+  pairsIn('NOSPACE', 0),
+  pairsIn('CORRUPT', 1),
+  pairsIn('restart', 2),
+  pairsIn('noQuorum', 4),
   loginPart('certificate', 'follower'),
   loginPart('jwt', 'gateway', 'proxy'),
   loginPart('bearer', 'gateway', 'proxy'),

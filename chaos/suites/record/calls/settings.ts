@@ -30,6 +30,7 @@ export const states = {
   CORRUPT: 'during a CORRUPT alarm',
   restart: 'after a restart',
   snapshot: 'after a catch-up by snapshot',
+  securedSnapshot: 'after a snapshot has brought the users',
   noQuorum: 'without a quorum',
 } as const;
 

@@ -91,7 +91,7 @@ export class RecordTestbed implements AsyncDisposable {
   ): Promise<RecordTestbed> {
     const { makeCluster, directory, signal } = place;
     const flags = await place.allowed(wantedFlags);
-    if (state === 'snapshot') await requireFlag(place, '--snapshot-count');
+    if (isBySnapshot(state)) await requireFlag(place, '--snapshot-count');
     if (login === 'certificate') await requireFlag(place, '--client-cert-auth');
     if (login === 'jwt') {
       await requireFlag(place, '--auth-token');
@@ -102,7 +102,7 @@ export class RecordTestbed implements AsyncDisposable {
     const authority = login === 'certificate' ? new CertificateAuthority() : undefined;
     const target = await makeCluster(directory, {
       ...quickCluster(memberCount),
-      ...(state === 'snapshot' && shortLog),
+      ...(isBySnapshot(state) && shortLog),
       ...(authority && { authority, tls: true, certifiedUser: 'root' }),
       flags,
     });
@@ -119,7 +119,7 @@ export class RecordTestbed implements AsyncDisposable {
   async prepare({ state, ways }: RecordTestbedOptions): Promise<void> {
     const { cluster, fixture, admin, members } = this;
     const [follower, third] = await this.findLeader();
-    if (state === 'snapshot') await this.leaveBehind(follower!);
+    if (isBySnapshot(state)) await this.leaveBehind(follower!, state === 'securedSnapshot');
     else await fixture.create();
     if (third && ways.includes('learner') && cluster.capabilities.has('rejoin')) {
       const learner = (await this.findLeader()).find((name) => name !== follower)!;
@@ -362,10 +362,11 @@ export class RecordTestbed implements AsyncDisposable {
   }
 
   /** Creates the fixture while a follower is down, so that it gets all of it in a snapshot. */
-  private async leaveBehind(follower: string): Promise<void> {
+  private async leaveBehind(follower: string, hasAuth: boolean): Promise<void> {
     const { cluster, admin, fixture } = this;
     await cluster.kill(follower);
     await fixture.create();
+    await fixture.setAuth(hasAuth);
     const request = { key: base64('missing') };
     await inParallel(
       MISSED_WRITES,
@@ -375,8 +376,14 @@ export class RecordTestbed implements AsyncDisposable {
     // etcd keeps 5,000 entries for its followers, but after a restart only those since a snapshot.
     await this.restart(this.names.filter((name) => name !== follower));
     await cluster.start(follower);
+    this.isRestarting = true;
     await this.untilServing(follower);
+    this.isRestarting = false;
   }
+}
+
+function isBySnapshot(state: Setting['state']): boolean {
+  return state === 'snapshot' || state === 'securedSnapshot';
 }
 
 function whyUnfit(target: Cluster, state: Setting['state']): string | undefined {

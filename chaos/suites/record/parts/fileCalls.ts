@@ -133,11 +133,10 @@ async function recordCrashes(watched: Watched, recording: Recording): Promise<vo
     await kill;
     await bringBack(testbed, victim);
     await stage.sleep(LINGER_MS);
-    // The crash sweep reports a member that cannot recover.
-    const isDown = testbed.isDown(victim);
+    // A member that has not recovered ends the part, and its crash is recorded.
+    await testbed.untilWrites(victim);
     const conditions = [`after a kill before the rename of ${tried.at(-1)}, and a restart`];
     recording.add({ kind: 'files', subject, form: FILES_LEFT, conditions, seen: filesOf(watched) });
-    if (isDown) return stage.cluster.forgetExits?.();
   }
 }
 
