@@ -4,6 +4,7 @@ import { API_SERVER_TEST_NAME, apiServerTest } from '../suites/apiserver/apiServ
 import { openBuild } from '../plans/search/openBuild';
 import { faultsFor } from '../cluster/faults/faults';
 import { cacheFileOf } from '../suites/record/stored/cache';
+import type { Flaw } from '../cluster/targets/flaws';
 import type { RecordedBuild } from '../suites/record/recorder';
 import type { ChaosOptions, ChaosResult } from '../stage/options';
 import { runScenario, type ScenarioOptions, type ScenarioRun } from '../suites/harness/runScenario';
@@ -30,25 +31,29 @@ export interface WorkloadOptions extends Omit<ChaosOptions, 'target' | 'workload
 }
 
 export interface Build extends RecordedBuild, AsyncDisposable {
+  /** Makes all later tests leave these features out. */
+  leaveOut(flaws: readonly Flaw[]): void;
   requests(options: RequestsOptions): Promise<readonly CheckResult[]>;
   workload(name: string, options: WorkloadOptions): Promise<ChaosResult>;
   scenario(scenario: Scenario, options: Omit<ScenarioOptions, 'makeCluster'>): Promise<ScenarioRun>;
   readonly situation: typeof runSituation;
 }
 
-export function buildOf(choice: TargetChoice, signal: AbortSignal): Build {
+export function buildOf(given: TargetChoice, signal: AbortSignal): Build {
+  let choice = given;
   // Only workloads and scripted scenarios log in. The other tests manage users themselves.
-  const plain = withoutUsers(choice);
+  const plain = (): TargetChoice => withoutUsers(choice);
   const makerOf =
     (target: TargetChoice): MakeCluster =>
     (directory, cluster) =>
       makeTarget(target, directory, cluster, signal);
-  const makeCluster = makerOf(plain);
+  const makeCluster: MakeCluster = (directory, cluster) => makerOf(plain())(directory, cluster);
   const workers = new Workers(choice);
   return {
     choice,
     makeCluster,
-    cacheFile: (profile) => cacheFileOf(choice, profile),
+    leaveOut: (flaws) => void (workers.target = choice = { ...given, flaws }),
+    cacheFile: (profile) => cacheFileOf(given, profile),
     open: (options) => openBuild(choice, options),
     table: async (options) =>
       validateFully({
@@ -56,10 +61,10 @@ export function buildOf(choice: TargetChoice, signal: AbortSignal): Build {
         ...(await clustersOf(makeCluster, options.directory)),
       }),
     record: (part, recording, context) => part.record(recording, context),
-    requests: (options) => checkRequests({ ...options, target: plain }),
+    requests: (options) => checkRequests({ ...options, target: plain() }),
     workload: (name, options) => runWorkload(makerOf(choice), name, options),
     scenario: (scenario, options) => {
-      const target = hasTag(scenario.tests[0]!, 'search') ? plain : choice;
+      const target = hasTag(scenario.tests[0]!, 'search') ? plain() : choice;
       return runScenario(scenario, { ...options, choice: target, makeCluster: makerOf(target) });
     },
     situation: workers.runSituation,

@@ -9,10 +9,10 @@ import { planText } from '../plans/format/planFile';
 import { failureOfRow, signatureOfRow } from '../suites/table/results';
 import { rowsOf } from '../suites/table/profiles';
 import { withExplanations } from './explanations';
-import { flawsIn } from '../suites/table/leads';
+import { flawsForTests } from '../suites/table/flaws';
 
 const row = rowsOf('etcd').find(({ title }) => title === 'range: keys_only')!;
-const wrong = { result: 'wrong', how: 'got values', wrongRow: row } as const;
+const wrong = { result: 'wrong', how: 'got values' } as const;
 const outcomes = new Map([[row, wrong]]);
 const ofRow = legacyFailure('api/behaviours', '', {
   finding: failureOfRow(row, wrong, 'etcd')!.finding,
@@ -53,7 +53,8 @@ it('a row that works explains nothing, and no search avoids its option', () => {
   const works = new Map([[row, { result: 'works' } as const]]);
   const results = [failure('requests', 'incomplete', OPTION)];
   expect(withExplanations(results, works)).toEqual(results);
-  expect([flawsIn(works), flawsIn(outcomes)]).toEqual([[], [OPTION]]);
+  expect(flawsForTests(works, 'etcd')).toEqual([]);
+  expect(flawsForTests(outcomes, 'etcd')).toEqual([{ feature: OPTION, row: row.title }]);
 });
 
 describe('an accepted row', () => {
@@ -65,7 +66,7 @@ describe('an accepted row', () => {
     const own = rowsOf('etcd').find((one) => one.title === title)!;
     const results = withExplanations(
       [failure('explore/a', 'missed', mark, { category: 'api', ...details })],
-      new Map([[own, { ...wrong, wrongRow: own }]]),
+      new Map([[own, wrong]]),
     );
     const known = [{ finding: signatureOfRow(own), reason: 'accepted' }];
     return decide(reportWith(...results), known, '2027-01-01').properties[0]!.known !== undefined;

@@ -12,11 +12,10 @@ import { checkIdOf, placeOf } from '../../reports/result/checkNames';
 import { mayBeTorn, ownNames } from '../../reports/verdict/known/knownFailures';
 import { kinds } from '../plans/format/kinds';
 import { parsePlan } from '../plans/format/planFile';
-import { effectsOfRows } from '../suites/table/effects';
-import { API, signatureOfRow } from '../suites/table/results';
-import type { Outcomes } from '../suites/table/validate';
-import type { Row } from '../suites/table/profiles';
-import { conditionsOf, isCommonplace } from '../plans/triage/conditions';
+import { brokenBy } from '../suites/table/flaws';
+import { API, signatureOfRow, type Outcomes } from '../suites/table/results';
+import type { Entry } from '../suites/table/blame';
+import { conditionsOf, conditionsOfStep, isCommonplace } from '../plans/triage/conditions';
 
 type Failure = PropertyResult & { readonly finding: Finding };
 
@@ -25,6 +24,11 @@ const isUnshrunk = ({ plan }: Finding): boolean =>
 
 /** What clients see of a store that loses data. */
 const effectsOfLosses: readonly Category[] = ['data', 'reads', 'locks', 'events', 'api'];
+
+/** Nearly every plan has the plain calls, so needing one of them says nothing about a cause. */
+const isOption = (feature: string): boolean =>
+  /^(?:nested|rangeStream|(?:range|put|delete|compare|watch) .+)$/.test(feature) &&
+  !/^(?:range of many|put with lease|compare mod|watch with (?:end|revision))$/.test(feature);
 
 const isWorseThanRead = (category: Category): boolean => rankOf(category) < rankOf('reads');
 const graveKinds: readonly string[] = [...Object.values(findingKinds), ...Object.values(kinds)]
@@ -52,38 +56,42 @@ function withBlocker<One extends PropertyResult>(result: One, failures: readonly
  * Whether the measured trigger of a failure shows it to be a row's defect: it needs the row's
  * option, or it has the row's wrong field without needing anything.
  */
-function covers({ title, source, category }: Row, finding: Finding): boolean {
+function covers(entry: Entry, finding: Finding): boolean {
+  const [{ source, category }] = entry;
   const { marks: [symptom = ''] = [], plan, differsFrom, trigger } = finding;
   if (plan === undefined || rankOf(finding.category) < rankOf(category)) return false;
   // The triage has told such a failure apart from the stored form of the row's defect.
   if (differsFrom !== undefined && trigger === 'fault') return false;
   const needs = parsePlan(plan).shows?.trigger;
-  if (effectsOfRows[title]?.options?.some((option) => needs?.includes(option))) return true;
+  if (brokenBy(entry).some((one) => isOption(one) && needs?.includes(one))) return true;
   const [, rpc, field] = /^(?:KeyValue|(\w+)Response)\.(\w+)$/.exec(source) ?? [];
   // The triage needs no experiment for a field that the model does not predict.
   if (symptom === `field:${rpc}.${field}`) return true;
   return symptom.startsWith(`wrong-${field}`) && needs?.every(isCommonplace) === true;
 }
 
-/**
- * Returns the signature of the wrong row that explains a failure, preferably by an option. A row
- * explains a loss or an outage only if it lists that very kind.
- */
-function rowFor(failure: Failure, outcomes: Outcomes): string | undefined {
-  const { kind, marks = [], category } = failure.finding;
-  const own = [kind, checkIdOf(failure), ...marks];
+/** Whether a failure has what a wrong row has: its option, its kind, or its last request. */
+function resembles(entry: Entry, { kind, marks = [] }: Finding): boolean {
+  const [, { mismatch, plan }] = entry;
+  if (mismatch?.kind?.kind === kind) return true;
+  if (brokenBy(entry).some((feature) => isOption(feature) && marks.includes(feature))) return true;
+  const last = plan?.at(-1);
+  if (last === undefined || !marks[0]?.endsWith(`:${last.f}`)) return false;
+  const isOfRejection = !mismatch && kind === kinds.accepted.kind;
+  const isOfField = marks[0].replace('wrong-', '').startsWith(`${mismatch?.field}:`);
+  return (isOfRejection || isOfField) && conditionsOfStep(last).every((one) => marks.includes(one));
+}
+
+/** Returns the signature of the wrong row that explains a failure. None explains a loss. */
+function rowFor(failure: Failure, wrong: readonly Entry[]): string | undefined {
+  const { marks = [], category } = failure.finding;
   // A situation gives its own category to any failure, so only the marks tell the real harm.
   const isGrave =
     placeOf(failure) === 'situations'
       ? marks.some((mark) => graveKinds.includes(mark))
       : isWorseThanRead(category);
-  const fits = (effect: string): boolean =>
-    isGrave ? effect === kind : effect.split(' + ').every((mark) => own.includes(mark));
-  const rowsBy = (field: 'options' | 'failures') =>
-    [...outcomes].flatMap(([{ title }, { wrongRow }]) =>
-      wrongRow && effectsOfRows[title]?.[field]?.some(fits) ? signatureOfRow(wrongRow) : [],
-    );
-  return [...rowsBy('options'), ...rowsBy('failures')][0];
+  const [row] = (!isGrave && wrong.find((entry) => resembles(entry, failure.finding))) || [];
+  return row && signatureOfRow(row);
 }
 
 /** Whether a failure depends on a condition, as far as its plan or its faults tell. */
@@ -147,11 +155,12 @@ export function withExplanations<One extends PropertyResult>(
     (one): one is One & Failure =>
       one.finding !== undefined && !one.finding.crash && placeOf(one) !== API,
   );
+  const wrong = [...outcomes].filter(([, { result, isLate }]) => result === 'wrong' || isLate);
   const rows = new Map<PropertyResult, string | undefined>(
     failures.map((one) => [
       one,
       basicFor(one, failures) ??
-        (one.finding.breaks ? undefined : (rowFor(one, outcomes) ?? tornFor(one, failures))),
+        (one.finding.breaks ? undefined : (rowFor(one, wrong) ?? tornFor(one, failures))),
     ]),
   );
   // A history has shown that such a failure follows from the row, if only in another of its checks.
@@ -178,10 +187,8 @@ export function withExplanations<One extends PropertyResult>(
         rows.get(one) === finding.signature &&
         placeOf(one) === 'requests',
     );
-    const covering = [...outcomes].flatMap(([row, { result: verdict, wrongRow }]) =>
-      (verdict === 'wrong' || wrongRow === row) && rows.has(result) && covers(row, finding)
-        ? signatureOfRow(row)
-        : [],
+    const covering = wrong.flatMap((entry) =>
+      rows.has(result) && covers(entry, finding) ? signatureOfRow(entry[0]) : [],
     );
     const aliases = [
       ...(finding.aliases ?? []),

@@ -16,7 +16,10 @@ import { situationsTest } from './kinds/situations';
 import type { Suite } from './select';
 import { runTests, silence, type SessionOptions, type Tested } from './test';
 
-export interface RunOptions extends Omit<SessionOptions, 'other' | 'announce' | 'runsScripts'> {
+export interface RunOptions extends Omit<
+  SessionOptions,
+  'other' | 'announce' | 'runsScripts' | 'isAccepted'
+> {
   /** The command that repeats the run. */
   readonly command: string;
   readonly baseline?: Baseline | undefined;
@@ -57,13 +60,18 @@ function observed(options: RunOptions) {
     return properties.map((one) => ({ ...one, isAccepted: matches.get(one)!.some(applies) }));
   };
   const announce = announcer(progress.line);
+  const accepted = new Set<string | undefined>();
   const session: SessionOptions = {
     ...options,
-    announce: (test, results) =>
+    announce: (test, results) => {
+      const marked = markAccepted(results);
+      for (const one of marked) if (one.isAccepted) accepted.add(one.finding?.signature);
       announce(
         test,
-        markAccepted(results).filter(({ isAccepted }) => !isAccepted),
-      ),
+        marked.filter(({ isAccepted }) => !isAccepted),
+      );
+    },
+    isAccepted: known?.length ? (signature) => accepted.has(signature) : undefined,
     runsScripts: known === undefined && baseline === undefined,
     settings: {
       ...settings,

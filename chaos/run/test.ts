@@ -12,7 +12,7 @@ import type { ChaosResult } from '../stage/options';
 import type { ProfileName } from '../stage/workloads/profile';
 import type { Job, Slot } from '../time/schedule/job';
 import { Scheduler } from '../time/schedule/scheduler';
-import type { Validated } from '../suites/table/validate';
+import type { Validated } from '../suites/table/results';
 import type { Build } from './build';
 
 export interface Test {
@@ -82,6 +82,8 @@ export interface SessionOptions {
   readonly progress: Progress;
   /** Gets results as soon as they are known. It may return a promise for the work they cause. */
   readonly announce?: (test: string, results: readonly Repeatable[]) => unknown;
+  /** Whether known.yaml names a finding of the table. Absent unless the file has entries. */
+  readonly isAccepted?: ((signature: string) => boolean) | undefined;
   /** Whether findings are sure to fail the run, so that their scripts are needed. Default false. */
   readonly runsScripts?: boolean;
   readonly machine: Machine;

@@ -305,6 +305,7 @@ export class Clients {
         survived ? lastRequests(this.history(), member, recordings.timeOf(survived.atMs)) : [],
       workedSeconds,
       refusal: watchers.refusal,
+      flaws: cluster.flaws,
       members: await this.membersAfterUpgrade(),
     };
   }

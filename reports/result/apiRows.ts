@@ -1,4 +1,5 @@
 /** The data of a conformance table: how a store meets each documented behaviour of the etcd API. */
+import type { Category } from '../../models/check';
 import type { Excused } from './excuses';
 
 /**
@@ -34,6 +35,8 @@ export interface ApiTableRow extends Excused {
   readonly answer: (typeof answers)[ApiResult];
   /** How the response differs, or why the request was rejected or not sent. */
   readonly how?: string;
+  /** For a row that fails: how severe that is. */
+  readonly category?: Category;
   /** For a row that differs: the programs that are known to depend on etcd's behaviour. */
   readonly dependents?: readonly Dependent[];
   /** Where the behaviour is documented. */

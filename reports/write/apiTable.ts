@@ -1,4 +1,5 @@
 /** The conformance table of a store, for a terminal, a README and a page. */
+import { rankOf } from '../../models/check';
 import { escapeMarkdown } from '../../src/base/helpers/escapes';
 import { groupBy } from '../../src/base/helpers/lists';
 import { capitalized, counted, listed, plural } from '../../src/base/helpers/words';
@@ -114,6 +115,10 @@ function noteOf({ how, dependents, known }: ApiTableRow): string {
   return [how, reliance, known && `known: ${known}`].filter(Boolean).join('; ');
 }
 
+function worstFirst({ findings }: ApiTable): readonly ApiTableRow[] {
+  return findings.toSorted((a, b) => rankOf(a.category ?? 'api') - rankOf(b.category ?? 'api'));
+}
+
 function areasOf({ findings }: ApiTable): readonly (readonly [string, readonly ApiTableRow[]])[] {
   return [...groupBy(findings, ({ area }) => area)];
 }
@@ -127,7 +132,7 @@ export function apiOverview(api: ApiTable, isFull = true): readonly string[] {
     return `${area} ${rows.filter(({ result }) => result === 'works').length} of ${rows.length}`;
   });
   const failures = (['wrong', 'noResponse'] as const).flatMap((wanted) => {
-    const titles = api.findings.flatMap(({ result, area, title }) =>
+    const titles = worstFirst(api).flatMap(({ result, area, title }) =>
       result === wanted ? `"${area}: ${title}"` : [],
     );
     return titles.length === 0
@@ -146,7 +151,7 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
     row.how === undefined
       ? []
       : hanging(' '.repeat(width + 6), `${printable(noteOf(row))} [${row.source.name}]`, columns);
-  const failed = api.findings.filter((row) => isFailedRow(row, api.profile) && !row.known);
+  const failed = worstFirst(api).filter((row) => isFailedRow(row, api.profile) && !row.known);
   const lines = areasOf(api).flatMap(([area, rows]) => [
     area,
     ...rows.flatMap((row) => [

@@ -23,6 +23,7 @@ import {
   type EtcdProcessOptions,
   type VersionedOptions,
 } from './processes/etcdProcess';
+import { withFlaws, type Flaw } from './flaws';
 import { behindGrpcProxy } from './grpcProxy';
 import { flagsOf } from './memberSetup';
 import type { Environment } from './processes/programEnvironment';
@@ -49,7 +50,12 @@ interface StoreChoice extends StartOptions {
   readonly auth?: boolean;
 }
 
-export type TargetChoice =
+export type TargetChoice = StoreKind & {
+  /** What the clients of its clusters leave out. Default nothing. */
+  readonly flaws?: readonly Flaw[];
+};
+
+type StoreKind =
   | ({ readonly kind: 'reference' } & StoreChoice)
   | ({
       readonly kind: 'etcd';
@@ -142,6 +148,9 @@ export async function makeTarget(
   signal?: AbortSignal,
 ): Promise<Cluster> {
   noteSecretsOf(choice);
+  const { flaws = [] } = choice;
+  if (flaws.length > 0)
+    return withFlaws(await makeTarget({ ...choice, flaws: [] }, directory, options, signal), flaws);
   if ('coverage' in choice) {
     const { coverage, ...plain } = choice;
     return withCoverage(await makeTarget(plain, directory, options, signal), coverage);
@@ -185,7 +194,10 @@ async function buildTarget(
   ];
   if (choice.kind === 'reference') {
     const cost = cheapHashes ? 4 : undefined;
-    argvExtra.push(...flagsOf({ 'snapshot-catchup-entries': catchUpEntries, 'bcrypt-cost': cost }));
+    argvExtra.push(
+      ...flagsOf({ 'snapshot-catchup-entries': catchUpEntries, 'bcrypt-cost': cost }),
+      ...(progressSeconds ? [`--watch-progress-notify-interval=${progressSeconds}s`] : []),
+    );
   }
   const members = { memberCount, environment, electionMs, heartbeatMs, argvExtra };
   const common = { ...members, directory: join(directory, 'cluster') };

@@ -212,8 +212,16 @@ export interface Cluster {
 /** What every client needs: credentials, the latency and, on a live cluster, a request filter. */
 export type StoreAccess = Pick<
   EtcdClientOptions,
-  'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey' | 'latency' | 'tap'
+  'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey' | 'latency' | 'tap' | 'leavesOut'
 >;
+
+/** A feature that a row of the conformance table has shown to be broken. */
+export interface Flaw {
+  /** A feature of requests, or a field of responses, such as `field version`. */
+  readonly feature: string;
+  /** The title of the row. */
+  readonly row: string;
+}
 
 /** The keys and lease ids that are reserved for a run in a shared store. */
 export interface StorePart {
@@ -261,6 +269,10 @@ export interface MemberVersions {
 export interface RunningCluster extends AsyncDisposable {
   /** Client credentials; empty without access control. */
   readonly access: StoreAccess;
+  /** What the conformance table has shown to be broken, and tests leave out. Default nothing. */
+  readonly flaws?: readonly Flaw[];
+  /** Why a request was left out, by the name of its call. Default: none was. */
+  readonly leftOut?: ReadonlyMap<string, string>;
   /** The record from which a bug report's script is written. Only processes have one. */
   readonly transcript?: Transcript | undefined;
   /** The keys and lease ids reserved for this run; absent if it owns the whole store. */

@@ -25,6 +25,8 @@ export class BulkLeases {
         this.execution.signal.throwIfAborted();
         const TTL = BigInt(ttlsSeconds[this.count % ttlsSeconds.length]!);
         const ID = FIRST_BULK_LEASE + BigInt(this.count++);
+        const grant = { f: 'leaseGrant', value: { ttlSeconds: Number(TTL), lease: String(ID) } };
+        if (this.execution.sender.client.leftOut(grant)) continue;
         const reply = await this.execution.call(member, LeaseService.leaseGrant, { ID, TTL });
         if (reply.type !== 'served') return;
         // The store chooses the TTL, and a case does not wait for one that it has made longer.

@@ -136,6 +136,7 @@ export class Probes {
     const { execution, watches } = this;
     const read = await this.send<'range'>(op.range(key), member);
     const request = { f: 'watch', key, value: { revision: read?.kvs[0]?.mod ?? 1 } } as const;
+    if (execution.sender.client.leftOut(request)) return;
     const failure = {
       kind: findingKinds.stalled,
       symptom: 'no-new-watch',

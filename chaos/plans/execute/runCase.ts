@@ -7,6 +7,7 @@ import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { sum } from '../../../src/base/helpers/lists';
 import { op, type RequestOf } from '../../../src/history';
+import { brokenFields } from '../../cluster/targets/flaws';
 import { observedCrash, scriptOf } from '../../stage/script/script';
 import { Undecided } from '../../stage';
 import { readOwnKeys } from '../draw/sequences';
@@ -23,7 +24,7 @@ import {
   type Step,
 } from '../format/plan';
 import { objectList } from '../draw/requests';
-import { isSelfExplaining } from '../format/symptoms';
+import { isSelfExplaining, symptomsOfField, type Symptom } from '../format/symptoms';
 import { describeCluster, featuresOfCluster, featuresOfStep } from '../format/traits';
 import { adoptState } from './adoption';
 import { Background } from './background';
@@ -97,6 +98,8 @@ class Case {
   private isDisturbed = false;
   private readonly history: CaseHistory;
   private readonly allKeys: RequestOf<'range'>;
+  /** The symptoms of the fields that the conformance table has shown to be wrong. */
+  private readonly leftOut: readonly Symptom[];
   private canAdopt = true;
   private stepCount = 0;
   private phase: Phase = 'steps';
@@ -114,7 +117,8 @@ class Case {
       : execution.sender.prefix === ''
         ? rangeOfAllKeys
         : readOwnKeys;
-    const ignored = [...ignores, ...(plan.ignores ?? [])];
+    this.leftOut = brokenFields(execution.cluster.flaws).flatMap(symptomsOfField);
+    const ignored = [...ignores, ...(plan.ignores ?? []), ...this.leftOut];
     const skipsRevisions = hasGaps || ignored.includes('wrong-revision');
     // Kubernetes needs no error for a compacted revision, as long as the response is right.
     const limits = { ...options.limits, mayKeepPast: isKubernetes };
@@ -175,6 +179,7 @@ class Case {
 
   readonly isKnown = (failure: Failure): boolean =>
     (isSelfExplaining(failure.symptom) && this.plan.ignores?.includes(failure.symptom) === true) ||
+    this.leftOut.includes(failure.symptom) ||
     this.options.isKnown(failure, this.execution.used);
 
   private noteDeviations(): void {

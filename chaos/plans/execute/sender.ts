@@ -26,6 +26,7 @@ import {
 } from '../../../src/etcd/client';
 import { getsProgressRequests } from '../../../src/etcd/client/progressSupport';
 import { withoutOffset } from '../../../src/etcd/client/keys';
+import { progressRequest } from '../../../src/etcd/client/watchStream';
 import { mapOutcome } from '../../../src/etcd/client/outcome';
 import { mapFields, op, type EtcdRequest, type OutputOf } from '../../../src/history';
 import { hasResponse } from '../../stage';
@@ -112,7 +113,7 @@ export class Sender {
 
   /** Kubernetes sends no progress request to a version whose notifications it distrusts. */
   async requestsProgress(endpoint = 0): Promise<boolean> {
-    if (!this.isKubernetes) return true;
+    if (!this.isKubernetes) return !this.client.leftOut(progressRequest);
     return (this.trustsProgress ??= await getsProgressRequests(this.client, { endpoint })) ?? false;
   }
 

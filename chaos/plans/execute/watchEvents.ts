@@ -211,10 +211,8 @@ class Comparison {
 
   private describe(kv: EtcdKeyValue): string {
     const { isKubernetes, ignores } = this.model.options;
-    return describeKv(
-      isKubernetes || ignores?.includes('wrong-versions') ? objectOf(kv) : kv,
-      true,
-    );
+    const lacksField = ignores?.some((one) => /^wrong-(?:versions|create:|lease:)/.test(one));
+    return describeKv(isKubernetes || lacksField ? objectOf(kv) : kv, true);
   }
 
   private list(events: readonly OracleEvent[]): string {

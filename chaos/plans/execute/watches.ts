@@ -164,9 +164,12 @@ export class Watches implements Disposable {
     request: WatchRequest,
     options: RequestOptions,
   ): Promise<RequestOutcome<object>> {
-    const { namespace, isKubernetes } = this.execution.sender;
+    const { client, namespace, isKubernetes } = this.execution.sender;
     const { toStore } = namespace;
     const value = isKubernetes ? await this.asKubernetesSends(request, options) : request.value;
+    // The stream itself would end, and take the other watches with it.
+    const leftOut = client.leftOut({ ...request, value });
+    if (leftOut) return leftOut;
     const stream = this.streamFor(options, request.value);
     stream.call.resume();
     const sentMs = performance.now();

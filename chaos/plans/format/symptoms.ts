@@ -157,6 +157,17 @@ const declared: readonly Symptom[] = [
   ...withSubjects(['watch'], [...Object.keys(findingKinds), 'excess-watch-response']),
 ];
 
+/** Returns the symptoms by which a plan shows a wrong field, or a violated rule for watches. */
+export function symptomsOfField(field: string): readonly Symptom[] {
+  if (field === 'version') return ['wrong-versions'];
+  if (field === 'revision') return ['wrong-revision', 'older-revision', 'no-revision'];
+  if (field === 'watch-atomic') return ['watch:split'];
+  // Any other field says what a request has done, which a plan must know.
+  if (!/^(?:create|mod|(?:keys-only-)?lease|count|more|deleted)$/.test(field)) return [];
+  const families = field.endsWith('lease') ? ['keys-only-lease'] : [];
+  return withSubjects([`wrong-${field}`, ...families], requestNames);
+}
+
 /** Returns the symptom with this id or phrase; undefined if there is none. */
 export function symptomNamed(name: string): Symptom | undefined {
   if (/^(?:rule|ledger|crash|field|safeguard)[: ]./.test(name))

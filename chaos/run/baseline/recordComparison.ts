@@ -19,8 +19,7 @@ import type { Build } from '../build';
 import type { Suite } from '../select';
 import type { Side, Pair } from '../../plans/triage/sides';
 import type { SessionOptions } from '../test';
-import { API } from '../../suites/table/results';
-import type { Validated } from '../../suites/table/validate';
+import { API, type Validated } from '../../suites/table/results';
 import type { OpenedBuild } from '../../plans/search/openBuild';
 
 const upgradeCheck = defineCheck({

@@ -19,13 +19,12 @@ import { replayOnce, type Runner } from '../../plans/triage/replay';
 import { isAlike, runWithout } from '../../plans/triage/sameness';
 import type { Pair } from '../../plans/triage/sides';
 import { ConcurrencyLimiter, allSettled } from '../../time/schedule/limiter';
-import type { Outcomes } from '../../suites/table/validate';
 import type { Machine } from '../../time/machine';
 import { culpritOf, damageOf, firstDamage, needsOf } from './firstDamage';
 import type { OpenedBuild } from '../../plans/search/openBuild';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { cached } from '../../../src/base/helpers/cached';
-import { signatureOfRow } from '../../suites/table/results';
+import { signatureOfRow, type Outcomes } from '../../suites/table/results';
 
 interface Regression {
   readonly finding: Finding;

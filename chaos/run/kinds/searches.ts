@@ -4,15 +4,15 @@
  */
 import { skipped, type CheckResult } from '../../../reports';
 import { describeInternalError, isInternalError } from '../../../src/base/helpers/internalError';
+import type { Sequence } from '../../plans/draw/sequences';
 import { casesCheck } from '../../plans/search/results';
 import type { Amount } from '../../time/schedule/job';
 import { EXPLORE, exploreScenario, SHORT_CASES } from '../../suites/searches/explore/explore';
 import { agreementCheck, responsesCheck } from '../../suites/searches/requests/checks';
 import type { RequestsOptions } from '../../suites/searches/requests/requests';
 import { inconclusiveResults } from '../../suites/searches/requests/results';
-import { flawsIn, sequencesIn } from '../../suites/table/leads';
-import { API } from '../../suites/table/results';
-import type { Outcomes } from '../../suites/table/validate';
+import { brokenBy, failedAmong, flawsForTests } from '../../suites/table/flaws';
+import { API, signatureOfRow, type Outcomes } from '../../suites/table/results';
 import { finishSecondsOf, shares } from '../../time/budget';
 import { singleJobTest, skippedTest, type Session, type Test } from '../test';
 
@@ -56,6 +56,30 @@ function rowsIn({ outcomes }: Session): Outcomes {
   return outcomes.get(API)?.validated?.outcomes ?? new Map();
 }
 
+/** Returns the conditions that the searches draw rarely or never. */
+function flawsIn({ settings, broken }: Session, rows: Outcomes): readonly string[] {
+  const rejected = [...rows].flatMap(([{ tests = [] }, { result }]) =>
+    result === 'unsupported' ? tests : [],
+  );
+  const flaws = flawsForTests(rows, settings.profile).map(({ feature }) => feature);
+  // A plan counts the deletions of its transactions too, which a store may serve.
+  return [...flaws, ...rejected, ...broken].filter((feature) => feature !== 'delete');
+}
+
+/**
+ * Returns the requests of wrong rows, which have little to shrink. One that can be left out runs
+ * only if known.yaml does not name its row, since older entries name its failure in `requests`.
+ */
+function leadsIn({ settings, isAccepted }: Session, rows: Outcomes): Map<string, Sequence> {
+  return new Map(
+    failedAmong(rows, settings.profile).flatMap(([row, outcome]) => {
+      const isLeftOut = brokenBy([row, outcome]).length > 0;
+      const isDue = isAccepted ? !isAccepted(signatureOfRow(row)) : !isLeftOut;
+      return outcome.plan && isDue ? [[row.title, outcome.plan] as const] : [];
+    }),
+  );
+}
+
 /** A rerun has no table of its own, and starts from the `givenRows` of the first run. */
 export function requestsTest(wanted: Amount, givenRows?: Outcomes): Test {
   // In a comparison, each failure costs runs on both builds, so a count may never be reached.
@@ -78,8 +102,8 @@ export function requestsTest(wanted: Amount, givenRows?: Outcomes): Test {
         .requests({
           ...session.settings,
           amount: amountIn(session),
-          leads: sequencesIn(rows),
-          flaws: [...flawsIn(rows), ...session.broken],
+          leads: leadsIn(session, rows),
+          flaws: flawsIn(session, rows),
           turn,
           signal,
           progress: { ...session.progress, update: report },
@@ -120,7 +144,7 @@ export function casesTest(cases: number, isExact: boolean): Test {
       const finishSeconds = finishSecondsOf(deadlineSeconds, isTimed ? 2 : 1);
       const work = {
         cases: isTimed ? Math.min(SHORT_CASES, cases) : cases,
-        flaws: [...flawsIn(rowsIn(session)), ...session.broken],
+        flaws: flawsIn(session, rowsIn(session)),
         hasTime: () => (isTimed ? scheduler.secondsLeft : secondsLeft()) > finishSeconds,
       };
       const listeners = { onProgress: report, onNotice: progress.line };

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import { inconclusive, type PropertyResult } from '../../../reports';
 import { stopReasonOf } from '../../stage';
+import { flawsForTests } from '../../suites/table/flaws';
 import { API, behavioursCheck, resultsOfTable } from '../../suites/table/results';
 import { rowsOf, type Row } from '../../suites/table/profiles';
 import { pause } from '../../time/wait';
@@ -33,6 +34,8 @@ export function tableTest(titles?: readonly string[]): Test {
             signal,
             onProgress: (done, total) => report(`${API}: ${done} of ${total} rows`, done / total),
           }));
+        // In a comparison, both builds must get the same requests, and the other one excuses them.
+        if (!session.other) build.leaveOut(flawsForTests(validated.outcomes, profile));
         const checks = resultsOfTable(validated);
         const failed = safe.filter(({ title }) => checks.some((one) => one.finding?.row === title));
         const outcome = { validated, checks, again: (one: PropertyResult) => rerunOf(one, failed) };

@@ -19,10 +19,12 @@ import {
 import { checkRejections } from './rejected';
 import { missingCapabilities, type Fault } from '../../cluster/faults/fault';
 import type { NemesisResult } from '../../cluster/faults/nemesis';
+import { withoutFields } from './withoutFields';
 import type { FinalPhaseResult } from './readBack/finalPhase';
 import { chaosDefaults, type ChaosOptions } from '../options';
+import { brokenFields } from '../../cluster/targets/flaws';
 import type { Cluster, UnexpectedExit } from '../../cluster/targets/target';
-import { ruleCheckResults } from './rules';
+import { ruleCheckResults, type RuleContext } from './rules';
 
 /** Data collected while the cluster ran. It is checked after the cluster has stopped. */
 export interface RunObservations {
@@ -35,6 +37,7 @@ export interface RunObservations {
   readonly workedSeconds: number;
   /** The store's error, if it does not support watches. */
   readonly refusal: string | undefined;
+  readonly flaws?: RuleContext['flaws'];
   /** Result of the membership check, if members were upgraded. */
   readonly members: CheckResult | undefined;
 }
@@ -92,13 +95,16 @@ export function checkChaosRun(
 function checkData(
   { workload, directory, checkLimitMs: budgetMs = chaosDefaults.checkLimitMs }: RunOptions,
   name: string,
-  { history: recorded, finalPhase, refusal }: RunObservations,
+  { history: recorded, finalPhase, refusal, flaws }: RunObservations,
   racing: number,
 ): readonly CheckResult[] {
   const replay = `crucible check ${shellWord(shortPath(join(directory, 'history.jsonl')))}`;
   const agreement = checkMembersAgree(finalPhase);
   const resultsOf = (input: History, members: FinalPhaseResult): readonly CheckResult[] => {
-    const { models, rules, history } = judgeHistory(input, { ...checkerRuntime, budgetMs });
+    const { models, rules, history } = judgeHistory(withoutFields(input, brokenFields(flaws)), {
+      ...checkerRuntime,
+      budgetMs,
+    });
     const context = {
       history,
       promise: workload.property,
@@ -107,6 +113,7 @@ function checkData(
       directory,
       replay,
       refusal,
+      flaws,
     };
     const ruleResults = (isAboutWatches: boolean): readonly CheckResult[] =>
       ruleCheckResults(

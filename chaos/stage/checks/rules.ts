@@ -3,6 +3,7 @@ import type { RuleResult } from '../../../models';
 import type { History } from '../../../src/history';
 import { skipped, type CheckResult, type Evidence } from '../../../reports';
 import { sum } from '../../../src/base/helpers/lists';
+import { DELETIONS, FIELD, REPLAY, whyLeftOut, type Flaw } from '../../cluster/targets/flaws';
 import { unimplementedError } from './exercised';
 import { ruleCheckResult } from './ruleCheckResult';
 
@@ -11,7 +12,12 @@ export interface RuleContext {
   readonly name: string;
   /** The store's error, if it does not support watches. */
   readonly refusal?: string | undefined;
+  /** What the run has left out. Default nothing. */
+  readonly flaws?: readonly Flaw[] | undefined;
 }
+
+/** The features of the watch that reads all changes of the store. */
+const changeLogFeatures = ['watch', 'watch with end', REPLAY, DELETIONS];
 
 export function ruleCheckResults(
   results: readonly RuleResult[],
@@ -39,9 +45,11 @@ function watchEvidence({ watches = [] }: History): Evidence {
   return { counts: { watches: watches.length, 'watched events': events } };
 }
 
-function skipReason(result: RuleResult, { history, refusal }: RuleContext): string | undefined {
-  const { verdict, looked, reason, needs, needsLuck, isAboutWatches } = result;
-  if (verdict === 'fail') return undefined;
+function skipReason(result: RuleResult, context: RuleContext): string | undefined {
+  const { history, refusal, flaws = [] } = context;
+  const { rule, verdict, looked, reason, needs, needsLuck, isAboutWatches } = result;
+  const leftOut = whyLeftOut(flaws, [FIELD + rule, ...(looked === 0 ? changeLogFeatures : [])]);
+  if (leftOut !== undefined || verdict === 'fail') return leftOut;
   // If a rule checked nothing, blame timing only if the store's change log was available to it.
   const hasNeededChanges = !isAboutWatches || history.watch !== undefined;
   if (looked === 0 && needsLuck && hasNeededChanges) return reason;

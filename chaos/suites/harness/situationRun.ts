@@ -29,6 +29,7 @@ import {
   type Stage,
 } from '../../stage';
 import { hangInScript } from '../../stage/hangs';
+import { PROGRESS } from '../../cluster/targets/flaws';
 import type { UnexpectedExit } from '../../cluster/targets/target';
 import { crashExcerpt, hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause } from '../../time/wait';
@@ -135,6 +136,7 @@ function withPostChecks(situation: Situation): Situation {
       stage.options.signal?.throwIfAborted();
       const worse = isFromPlan ? undefined : worseInHistory(situation, stage, judgement);
       if (worse !== undefined) return worse;
+      if (!isFromPlan) skipIfLeftOut(stage, judgement.verdict);
       judgement = await stage.restartCheck!.after(judgement);
       if (judgement.verdict === 'unknown') return (await hangInScript(stage)) ?? judgement;
       if (judgement.verdict !== 'fail') return judgement;
@@ -147,11 +149,20 @@ function withPostChecks(situation: Situation): Situation {
       if (error instanceof Unsupported || stage.signal.aborted) throw error;
       await pause(EXIT_NOTICE_MS, stage.signal);
       const cause = (await hangInScript(stage)) ?? (await stage.restartCheck?.firstFailure());
-      if (cause === undefined) throw error;
-      return cause;
+      if (cause !== undefined) return cause;
+      if (!isInternalError(error)) skipIfLeftOut(stage, 'unknown');
+      throw error;
     }
   };
   return { ...situation, run };
+}
+
+/** A script takes a stream that we have ended for a failure, and may miss any other request. */
+function skipIfLeftOut({ cluster: { leftOut } }: Stage, verdict: TestVerdict['verdict']): void {
+  const ofStream = leftOut?.get('watch') ?? leftOut?.get(PROGRESS);
+  const [any] = leftOut?.values() ?? [];
+  const reason = verdict === 'fail' ? ofStream : verdict === 'unknown' ? any : undefined;
+  if (reason !== undefined) throw new Unsupported(reason);
 }
 
 /** A situation looks for one thing, and may see only a mild effect of what its requests show. */

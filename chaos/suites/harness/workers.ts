@@ -95,7 +95,7 @@ let userCount = 0;
 let taskCount = 0;
 
 export class Workers implements AsyncDisposable {
-  constructor(private readonly target: TargetChoice) {
+  constructor(public target: TargetChoice) {
     userCount += 1;
   }
 

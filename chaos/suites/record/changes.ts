@@ -232,7 +232,6 @@ function explanationOf(
   const explains = (one: Decided): boolean => {
     const { kind, subject, seen } = one.fact;
     if (kind === 'crash') return incident !== undefined && one.cause === crashLocationOf(incident);
-    if (kind === 'row') return subject === fact.row!.basis;
     const { error } = seen;
     return calls.includes(subject) && error !== undefined && fact.row!.errors.includes(error);
   };

@@ -139,5 +139,7 @@ it('the order of file calls shows a sync that has moved, and ignores those of pl
 });
 
 it('a live cluster gets only the rows', () => {
-  expect(partsOf({ kind: 'endpoints' } as never, 'etcd')).toMatchObject([{ name: 'table' }]);
+  expect(partsOf({ kind: 'endpoints' } as never, 'etcd')).toMatchObject([
+    { name: 'conformance table' },
+  ]);
 });

@@ -13,7 +13,7 @@ import type { MakeCluster, ProvenFinding } from '../../stage';
 import { crashExcerpt } from '../../cluster/targets/logs/exitReason';
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import type { RunningCluster } from '../../cluster/targets/target';
-import type { Validated } from '../table/validate';
+import type { Validated } from '../table/results';
 
 /** What was observed, by field. A field that is absent was not set. */
 export type Seen = Readonly<Record<string, string>>;
@@ -56,10 +56,9 @@ export const factKinds = [
 
 export interface Fact extends StoredFact {
   readonly kind: (typeof factKinds)[number];
-  /** For a row: its title, the wrong row that it builds on, and the errors that it got. */
+  /** For a row: its title, and the errors that it got. */
   readonly row?: {
     readonly title: string;
-    readonly basis: string | undefined;
     readonly errors: readonly string[];
   };
   /** For a step of a plan: the plan up to it, and whether later steps depend on its result. */

@@ -10,7 +10,8 @@ import { stopReasonOf, Undecided, Unsupported, type MakeCluster } from '../../st
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import { isNotCapable } from '../../cluster/targets/target';
 import type { ProfileName } from '../../stage/workloads/profile';
-import type { Validated, ValidateOptions } from '../table/validate';
+import type { Validated } from '../table/results';
+import type { ValidateOptions } from '../table/validate';
 import { MachineBusy } from '../../time/clock';
 import { settleAll } from '../../time/wait';
 import {

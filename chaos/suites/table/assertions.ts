@@ -33,6 +33,9 @@ export class RequestFailed extends Error {
 /** The store has done nothing wrong, but the row cannot observe its behaviour. */
 export class Untestable extends Error {}
 
+/** The row needs a feature that another row has shown to be broken. */
+export class LeftOut extends Untestable {}
+
 /** A request failed that only prepares the data of a row. */
 export class SetUpFailed extends Untestable {
   constructor(
@@ -51,13 +54,13 @@ export function isRejection({ code, error }: WatchEnd): boolean {
   return etcdErrors.get(error)?.isRejection === true || !noResponseCodes.has(code);
 }
 
-/** Returns undefined if the store rejects a request that a row can do without. */
+/** Returns undefined if a request that a row can do without is rejected, or left out. */
 export function ifSupported<T>(pending: Promise<T>): Promise<T | undefined> {
-  return pending.catch((error: Error) =>
-    error instanceof SetUpFailed || (error instanceof RequestFailed && error.isRejection)
-      ? undefined
-      : Promise.reject(error),
-  );
+  return pending.catch((error: Error) => {
+    const isRejected = error instanceof RequestFailed && error.isRejection;
+    if (isRejected || error instanceof SetUpFailed || error instanceof LeftOut) return undefined;
+    throw error;
+  });
 }
 
 export function assertThat(condition: unknown, otherwise: string): asserts condition {

@@ -66,11 +66,6 @@ it.each<[string, string, (ctx: RowContext) => Promise<void>]>([
     (ctx) => ctx.setUp(failing('unimplemented', '')),
   ],
   ['an event that never comes', 'noResponse', () => Promise.reject(new Late())],
-  [
-    'a slow event',
-    'works',
-    ({ settings }) => (settings.isPatient ? Promise.resolve() : Promise.reject(new Late())),
-  ],
 ])('a row with %s has the result %s', async (_, result, run) => {
   using machine = new VirtualMachine();
   await using stage = await machine.run(stageAt(1, 'test'));
@@ -93,7 +88,7 @@ it.each([
   const marks = Array.from(runs);
   const run = () => {
     const how = marks.shift()!;
-    const mismatches = how === '.' ? [] : [{ topic: [how], traits: [], how }];
+    const mismatches = how === '.' ? [] : [{ field: how, topic: [], how }];
     return Promise.resolve({ result: 'works', mismatches });
   };
   const validation = new Validation(stage, { run } as never);

@@ -1,21 +1,19 @@
 /** Runs one row, with its own connection, keys and lease. */
 import { withSteps, type ApiResult } from '../../../reports';
+import { listed } from '../../../src/base/helpers/words';
 import type { EtcdClient } from '../../../src/etcd/client';
-import {
-  bothTaps,
-  collectingTap,
-  type WireCall,
-  type WireTap,
-} from '../../../src/etcd/client/wireTap';
+import { bothTaps, collectingTap, type WireCall } from '../../../src/etcd/client/wireTap';
 import { HistoryRecorder, type EtcdRequest } from '../../../src/history';
 import { MachineBusy, ResponsiveTime } from '../../time/clock';
 import { hasResponse, type Stage } from '../../stage';
 import { RequestLog } from '../../stage/requestLog';
 import { traceOf } from '../../stage/trace';
+import { DELETIONS, featuresOf, type Flaw } from '../../cluster/targets/flaws';
+import { progressIntervalMsOf } from '../../cluster/targets/progressInterval';
 import { unsupportedReason } from '../../cluster/targets/target';
 import { Late, RequestFailed, SetUpFailed, Untestable } from './assertions';
 import { Audit } from './audit';
-import type { Mismatch } from './mismatches';
+import { mismatchesOfHistory, type Mismatch } from './mismatches';
 import type { RowDefinition } from './rowDefinition';
 import { RowContext, type Deviation, type WriteMode } from './rowContext';
 import { layoutOf, readBack, writeNeighbours } from './surroundings';
@@ -30,12 +28,18 @@ export interface Attempt {
   readonly isBusy?: true;
   /** Set if the missing response is one of a watch, at a member that serves reads. */
   readonly isLate?: true;
+  /** Set if the row has waited longer than usual. */
+  readonly isPatient?: boolean;
   /** Set if the row did not get beyond its set-up. */
   readonly isOfSetUp?: true;
   /** The gRPC code of the error that has ended the row. */
   readonly code?: string | undefined;
   /** Where the store differs from the model. `blame.ts` decides which row that fails. */
   readonly mismatches?: readonly Mismatch[];
+  /** The one for which the row is wrong. */
+  readonly mismatch?: Mismatch;
+  /** The features of the requests that were sent. */
+  readonly used?: readonly string[];
   /** All messages, if the attempts are traced. */
   readonly trace?: readonly string[];
   readonly plan?: RowContext['plan'];
@@ -59,6 +63,8 @@ export class Attempts {
   /** Whether rows run among awkward keys. */
   isAwkward = false;
   isTraced = false;
+  /** What the rows leave out. */
+  flaws: readonly Flaw[] = [];
   private leader = 0;
   private count = 0;
 
@@ -98,12 +104,11 @@ export class Attempts {
     const trace: string[] = [];
     const recorder = new HistoryRecorder({ clock: stage.recordings.clock });
     const collecting = collectingTap((call) => calls.push(call));
-    using client = this.connect(
-      this.isTraced ? bothTaps(tracingTap(trace), collecting) : collecting,
-    );
+    // A request that blocks its connection must not block those of other rows.
+    using client = stage.connect({
+      tap: this.isTraced ? bothTaps(tracingTap(trace), collecting) : collecting,
+    });
     const audit = new Audit(root, isKubernetes, prefix);
-    client.observe(audit.observer);
-    new RequestLog().observe(client, recorder, stage.names);
     const ctx = new RowContext(client, prefix, leaseId, {
       source: row.source,
       writeMode,
@@ -111,11 +116,18 @@ export class Attempts {
       isLive: part !== undefined,
       hasLogin: access.login !== undefined,
       headerless: this.headerless,
+      progressMs: progressIntervalMsOf(stage.cluster),
+      flaws: this.flaws,
       endpoint,
       isPatient,
       calls,
       audit,
     });
+    // The first observer stops a request that is left out, before the others have seen it.
+    observeFeatures(ctx);
+    client.observe(audit.observer);
+    this.countResponses(client);
+    new RequestLog().observe(client, recorder, stage.names);
     // A record has only the row's own calls, so it does not depend on the neighbours.
     let ownCalls: readonly WireCall[] = calls;
     let attempt: Attempt;
@@ -124,32 +136,27 @@ export class Attempts {
       calls.length = 0;
       await row.run(ctx);
       ownCalls = [...calls];
-      if (audit.hasWrites) await readBack(ctx, neighbours);
-      attempt = ctx.deviation ? { result: 'differs', ...ctx.deviation } : { result: 'works' };
+      if (audit.latest > 0) await readBack(ctx, neighbours);
+      attempt = ctx.deviation ? { result: 'differs', ...ctx.deviation } : workingAttempt(ctx);
     } catch (error) {
-      attempt = { ...attemptOf(error as Error), plan: ctx.plan };
+      attempt = attemptOf(error as Error);
     }
-    const { mismatches } = audit;
-    const steps = () => traceOf(recorder.history(), [], { from: 0, namesMembers: false });
-    const isClean = attempt.result === 'works' && mismatches.length === 0;
     return {
-      ...attempt,
-      ...(!isClean && { mismatches, requests: audit.requests, lines: withSteps(steps()).lines }),
+      ...withEvidence(attempt, ctx, recorder),
+      used: [...ctx.used],
+      isPatient,
       ...(this.isTraced && { trace }),
       wire: { calls: row.isConcurrent ? [] : ownCalls, prefix },
     };
   }
 
-  /** A request that blocks its connection must not block those of other rows. */
-  private connect(tap: WireTap): EtcdClient {
-    const client = this.stage.connect({ tap });
+  private countResponses(client: EtcdClient): void {
     this.unansweredCount += 1;
     client.observe(({ f }) => (_, outcome) => {
       if (outcome.type === 'ok' && !(outcome.clusterId && outcome.memberId && outcome.raftTerm))
         this.headerless.add(f);
       if (hasResponse(outcome)) this.unansweredCount = 0;
     });
-    return client;
   }
 
   /** A restart may have moved the leadership since the last row. */
@@ -169,9 +176,34 @@ export function withMismatch<One extends Attempt>(attempt: One, mismatch?: Misma
     ...attempt,
     result: 'wrong',
     how: mismatch.how,
+    mismatch,
     dependents: undefined,
     isLate: undefined,
   };
+}
+
+function observeFeatures(ctx: RowContext): void {
+  ctx.client.observe((request) => {
+    const features = featuresOf(request);
+    if (features.includes(DELETIONS)) ctx.audit.ignoresDeletions = !ctx.mayUse(DELETIONS);
+    ctx.use(...features.filter((feature) => feature !== DELETIONS));
+    return () => undefined;
+  });
+}
+
+/** Adds the mismatches and the requests, unless nothing is wrong. */
+function withEvidence(attempt: Attempt, ctx: RowContext, recorder: HistoryRecorder): Attempt {
+  const { audit, isKubernetes, plan } = ctx;
+  const history = recorder.history();
+  const mismatches = [...mismatchesOfHistory(history, isKubernetes), ...audit.mismatches];
+  if (attempt.result === 'works' && mismatches.length === 0) return attempt;
+  const { lines } = withSteps(traceOf(history, [], { from: 0, namesMembers: false }));
+  return { ...attempt, mismatches, plan, requests: audit.requests, lines };
+}
+
+function workingAttempt({ leftOut }: RowContext): Attempt {
+  const features = listed([...leftOut].map((feature) => `"${feature}"`));
+  return { result: 'works', ...(leftOut.size > 0 && { how: `tested without ${features}` }) };
 }
 
 function attemptOf(error: Error): Attempt {

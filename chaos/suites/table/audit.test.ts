@@ -3,7 +3,7 @@ import { op, type EtcdKeyValue, type EtcdRequest } from '../../../src/history';
 import { create } from '../../../src/etcd/kubernetes/requests';
 import { Audit } from './audit';
 import { unexplainedSetUp, withBlame } from './blame';
-import { mismatchOf, type SeenWatch } from './mismatches';
+import { mismatchOf } from './mismatches';
 import type { Row } from './profiles';
 import type { Outcome } from './validation';
 
@@ -11,7 +11,7 @@ const a = { key: 'r/a', value: '1', mod: 70, create: 70, version: 1 };
 const b = { key: 'r/b', value: '2', mod: 90, create: 90, version: 1 };
 const list = (options?: object) => op.range('r/', { end: 'r/z', ...options });
 const found = (...kvs: EtcdKeyValue[]) => ({ kvs, count: kvs.length, more: false });
-const fieldsOf = ({ mismatches }: Audit) => mismatches.map(({ topic }) => topic[0]);
+const fieldsOf = ({ mismatches }: Audit) => mismatches.map(({ field }) => `wrong ${field}`);
 
 /** Returns the function that completes the request. */
 function send(audit: Audit, request: EtcdRequest): (value: object, revision: number) => void {
@@ -71,17 +71,31 @@ describe('the audit', () => {
     expect(fieldsOf(audit)).toEqual(fields);
   });
 
-  it.each<[string, EtcdKeyValue[], SeenWatch['progress'], string[]]>([
-    ['all events', [a, b], [{ revision: 89, count: 1 }], []],
-    ['an event still to come', [a], [], []],
-    ['a gap', [b], [], ['wrong events']],
-    ['a duplicate', [a, b, b], [], ['wrong events']],
-    ['another value', [{ ...a, value: '' }], [], ['wrong value']],
-    ['early progress', [a, b], [{ revision: 90, count: 1 }], ['wrong progress']],
-  ])('decides a watch with %s', (_, kvs, progress, fields) => {
+  const progress = (rev: number) => ({ rev, events: [], isProgress: true });
+  const eventOf = ({ key, mod: rev }: EtcdKeyValue) => ({
+    rev,
+    events: [{ type: 'put', key, rev } as const],
+  });
+
+  it.each<[string, (EtcdKeyValue | number)[], string[]]>([
+    ['all events', [a, 89, b], []],
+    ['an event still to come', [a], []],
+    ['a gap', [b], ['wrong events']],
+    ['a duplicate', [a, b, b], ['wrong events']],
+    ['another value', [{ ...a, value: '' }], ['wrong value']],
+    ['another revision', [{ ...a, mod: 71 }], ['wrong mod']],
+    ['another change of its key', [{ ...a, value: '', mod: 71 }], ['wrong events']],
+    ['early progress', [a, 90, b], ['wrong watch-bookmarkable']],
+    ['progress with revision 0', [a, 0, b], ['wrong watch-progress']],
+  ])('decides a watch with %s', (_, received, fields) => {
     const audit = afterWrites();
-    const events = kvs.map((kv) => ({ type: 'put', kv }) as const);
-    audit.watches.push({ request: { key: 'r/', end: 'r/z', revision: 70 }, events, progress });
+    audit.watches.push({
+      name: 'a watch',
+      request: { key: 'r/', end: 'r/z', revision: 70 },
+      next: 0,
+      events: received.flatMap((kv) => (typeof kv === 'number' ? [] : { type: 'put', kv })),
+      responses: received.map((one) => (typeof one === 'number' ? progress(one) : eventOf(one))),
+    });
     expect(fieldsOf(audit)).toEqual(fields);
   });
 });
@@ -97,12 +111,26 @@ describe('the blame', () => {
   const page = entry('page', { mismatches: [ofPastPage] });
   const get = entry('get', { mismatches: [ofGet] });
 
-  it('goes to the row whose own assertion fails, but not for another defect', () => {
-    const past = entry('past', { result: 'wrong', mismatches: [ofPast] });
+  it('goes to the row that has asked for it, but not for another defect', () => {
+    const past = entry('past', { mismatches: [{ ...ofPast, isOwn: true }] });
     expect(wrongOf(page, get, past)).toEqual(['get', 'past']);
   });
 
-  it('goes to the first row if no assertion fails', () => {
+  it('goes to the row that is about its field, and not beyond the call that has it', () => {
+    const [inRange, inPut] = [op.range('a'), op.put('a', '1')].map((request) => ({
+      mismatches: [mismatchOf(request, 'version')],
+    }));
+    const about = { fields: ['version'] };
+    expect(wrongOf(entry('first', inPut!), entry('read', inRange!, about))).toEqual(['read']);
+    expect(wrongOf(entry('put', inPut!, about), entry('read', inRange!))).toContain('read');
+  });
+
+  it('stays with each row that has lost events', () => {
+    const lost = { mismatches: [mismatchOf({ f: 'watch' }, 'events')] };
+    expect(wrongOf(entry('a', lost), entry('b', lost))).toEqual(['a', 'b']);
+  });
+
+  it('goes to the first row if none is about it', () => {
     expect(wrongOf(page, entry('later', page[1]))).toEqual(['page']);
   });
 

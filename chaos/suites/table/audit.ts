@@ -20,10 +20,10 @@ import {
   type OutputOf,
   type RangeInput,
   type TxnOperation,
-  type WatchRequest,
 } from '../../../src/history';
 import { differencesIn } from '../../plans/execute/comparison';
 import { asKubernetesReads } from '../../plans/execute/responses';
+import { LASTING_SECONDS_MIN } from '../../cluster/targets/flaws';
 import { isRejection } from './assertions';
 import { mismatchesOfWatch, mismatchOf, type Mismatch, type SeenWatch } from './mismatches';
 
@@ -35,13 +35,15 @@ interface Exchange {
 type Served = RequestOutcome<EtcdOutput> & { readonly type: 'ok' };
 
 const AUDITED = /^(?:range|rangeStream|put|delete|txn|leaseGrant|leaseRevoke)$/;
-/** A shorter lease may expire while its row runs. */
-const LASTING_SECONDS_MIN = 100;
 const TEXT_LENGTH_MAX = 120;
 
 export class Audit {
   readonly watches: SeenWatch[] = [];
   readonly requests: EtcdRequest[] = [];
+  /** The requests that the row is about, as opposed to those that prepare or read its keys. */
+  readonly asked = new WeakSet<EtcdRequest>();
+  /** Whether the events of deletions are left out. */
+  ignoresDeletions = false;
   private readonly found: Mismatch[] = [];
   private readonly model = new NaiveModel();
   /** The store's revision for each one of the model. */
@@ -75,8 +77,9 @@ export class Audit {
     };
   };
 
-  get hasWrites(): boolean {
-    return this.model.revision > 1;
+  /** The store's revision of the row's last write; 0 before the first. */
+  get latest(): number {
+    return this.revisions.at(-1)!;
   }
 
   get mismatches(): readonly Mismatch[] {
@@ -84,22 +87,20 @@ export class Audit {
     const style = { isKubernetes: this.isKubernetes, prefix: this.prefix };
     const ofWatches = this.watches
       .filter(({ request }) => !this.coversExpiring(request))
-      .flatMap((watch) => {
-        // A watch without a start revision may begin a little in the past.
-        const { revision = watch.events[0]?.kv.mod ?? Infinity } = watch.request;
-        return mismatchesOfWatch(watch, this.eventsFor({ ...watch.request, revision }), style);
-      });
+      .flatMap((watch) => mismatchesOfWatch(watch, this.eventsFor(watch), style));
     return [...this.found, ...ofWatches];
   }
 
   /** Returns the events that a watch must get for the writes so far. */
-  eventsFor(request: WatchRequest): readonly OracleEvent[] {
-    const { revision = 0, filters = [] } = request;
+  eventsFor({ request, events, next }: SeenWatch): readonly OracleEvent[] {
+    // A watch without a start revision may begin a little in the past.
+    const { revision = Math.min(next, events[0]?.kv.mod || next), filters = [] } = request;
     return this.model.events
       .flat()
       .map((event) => this.toStore(event))
       .filter(({ kv }) => kv.mod >= revision && covers(request, kv.key))
-      .filter(({ type }) => !filters.includes(`no${type}`));
+      .filter(({ type }) => !filters.includes(`no${type}`))
+      .filter(({ type }) => type === 'put' || !this.ignoresDeletions);
   }
 
   private isAudited(request: OperationRequest): request is EtcdRequest {
@@ -145,10 +146,9 @@ export class Audit {
   }
 
   private compare(request: EtcdRequest, { value: actual, revision }: Served): void {
-    const { model, revisions } = this;
+    const { model, revisions, latest } = this;
     const response = model.apply(this.toModel(request), { claimed: actual });
     this.hasDiverged = response instanceof OracleRejection;
-    const latest = revisions.at(-1)!;
     const hasWritten = model.revision === revisions.length;
     if (hasWritten) revisions.push(revision);
     for (const lease of this.shortLeases)
@@ -172,8 +172,9 @@ export class Audit {
     const key = spansOf(request)[0]?.key.replace(this.prefix, '') ?? '';
     // The other fields of a wrong set of keys show nothing more.
     const hasOtherKeys = ['kvs', 'key', 'value'].some((field) => fields.includes(field));
+    const options = { isAsked: this.asked.has(request), detail };
     for (const field of hasOtherKeys ? ['kvs'] : new Set(fields))
-      this.found.push(mismatchOf({ ...request, key }, field, detail));
+      this.found.push(mismatchOf({ ...request, key }, field.replace('prevKvs', 'prevKv'), options));
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Makes one defect fail one row, although many rows may have met it.
+ * Makes one wrong field fail one row, although many rows may have met it.
  *
  * Invariant: a mismatch is dropped only if another row fails with one that explains it.
  */
@@ -8,10 +8,15 @@ import { explains, type Mismatch } from './mismatches';
 import type { Row } from './profiles';
 import type { Outcome } from './validation';
 
-type Entry = readonly [Row, Outcome];
+export type Entry = readonly [Row, Outcome];
 
-function shows({ mismatches = [] }: Outcome, mismatch: Mismatch): boolean {
-  return mismatches.some((one) => explains(one, mismatch));
+/** Lost events have many causes, so those of one row explain none in another. */
+function causesIn({ mismatches = [] }: Outcome, mismatch: Mismatch): readonly Mismatch[] {
+  return mismatches.filter((one) => one.field !== 'events' && explains(one, mismatch));
+}
+
+export function isAbout({ fields = [] }: Row, { field, isOwn }: Mismatch): boolean {
+  return isOwn || fields.includes(field);
 }
 
 /** Whether a row is quick and harmless enough to be run only to explain the mismatch of another. */
@@ -21,44 +26,29 @@ export function mayExplain(row: Row): boolean {
 }
 
 /**
- * Returns the mismatch for which a row fails. A topic belongs to the rows that are about it, as a
- * failed assertion or a control shows, and otherwise to the first row that has met it.
+ * Returns the mismatch for which a row fails. A topic belongs to the rows that are about it, as
+ * their requests, their fields or a control show, and otherwise to the first row that has met it.
  */
-export function ownMismatch([row, outcome]: Entry, all: readonly Entry[]): Mismatch | undefined {
+function ownMismatch([row, outcome]: Entry, all: readonly Entry[]): Mismatch | undefined {
   const position = all.findIndex(([one]) => one === row);
   const controlShows = ({ control }: Row, mismatch: Mismatch): boolean =>
-    all.some(([{ title }, other]) => title === control && shows(other, mismatch));
+    all.some(([{ title }, other]) => title === control && causesIn(other, mismatch).length > 0);
   const belongsToOther = (mismatch: Mismatch): boolean =>
     all.some(([one, other], i) => {
-      if (one === row || !mayExplain(one) || !shows(other, mismatch)) return false;
-      return one.control ? !controlShows(one, mismatch) : other.result === 'wrong' || i < position;
+      const causes = one !== row && mayExplain(one) ? causesIn(other, mismatch) : [];
+      if (one.control) return causes.length > 0 && !controlShows(one, mismatch);
+      return causes.some((cause) =>
+        isAbout(one, cause) === isAbout(row, mismatch) ? i < position : isAbout(one, cause),
+      );
     });
   return outcome.mismatches?.find((mismatch) =>
-    row.control ? !controlShows(row, mismatch) : !belongsToOther(mismatch),
+    row.control ? !controlShows(row, mismatch) : mismatch.isOwn || !belongsToOther(mismatch),
   );
 }
 
 /** Returns the final outcomes. The entries must be in the order of the table. */
 export function withBlame(all: readonly Entry[]): readonly Entry[] {
-  return withoutConsequences(
-    all.map((entry) => [entry[0], withMismatch(entry[1], ownMismatch(entry, all))]),
-  );
-}
-
-/** A row cannot show its own behaviour if a row that it builds on is wrong. */
-function withoutConsequences(all: readonly Entry[]): readonly Entry[] {
-  const hasFailed = ({ result, isLate }: Outcome): boolean => result === 'wrong' || isLate === true;
-  const wrongBasisOf = ({ basis }: Row): Row | undefined => {
-    const [row, outcome] = all.find(([{ title }]) => title === basis) ?? [];
-    return row && (wrongBasisOf(row) ?? (hasFailed(outcome!) ? row : undefined));
-  };
-  return all.map(([row, outcome]) => {
-    if (!hasFailed(outcome) || outcome.incident) return [row, outcome];
-    const wrongRow = wrongBasisOf(row);
-    if (wrongRow === undefined) return [row, { ...outcome, wrongRow: row }];
-    const how = `it builds on the wrong row "${wrongRow.title}", and fails too: ${outcome.how}`;
-    return [row, { ...outcome, wrongRow, result: 'notTested', how, ownHow: outcome.how }];
-  });
+  return all.map((entry) => [entry[0], withMismatch(entry[1], ownMismatch(entry, all))]);
 }
 
 /** A failed set-up fails no row, so the table is incomplete unless some row reports that error. */

@@ -4,6 +4,7 @@
  */
 import { sampled } from '../../../properties/setup/sample';
 import { groupBy } from '../../../src/base/helpers/lists';
+import { FIELD } from '../../cluster/targets/flaws';
 import { profileNames, type ProfileName } from '../../stage/workloads/profile';
 import {
   generatedStores,
@@ -40,8 +41,10 @@ async function problemsOf<T>(
 }
 
 async function problemOfRow(row: Row, profile: ProfileName, bench: RowBench) {
-  const { result, how } = await bench.run(row, profile, () => ({}), true);
+  const { result, how, used } = await bench.run(row, profile, () => ({}), true);
   if (result !== 'works') return `${row.title}: on the correct store, ${how}`;
+  const unused = row.tests?.find((one) => !one.startsWith(FIELD) && !used!.includes(one));
+  if (unused) return `${row.title}: none of its requests has "${unused}"`;
   const failures = row.isOptional ? ['wrong', 'unsupported'] : ['wrong'];
   for (const plant of plantsOf(row)) {
     const planted = await bench.run(row, profile, plant);

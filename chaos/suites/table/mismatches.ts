@@ -1,108 +1,188 @@
-/** The ways in which a response, or the events of a watch, can differ from those of the model. */
+/** The ways in which the responses and events of a row can differ from the model and the rules. */
+import { findingKinds, type FindingKind } from '../../../models';
 import type { OracleEvent } from '../../../models/oracle/naiveModel';
-import {
-  leavesOf,
-  type EtcdKeyValue,
-  type EtcdRequest,
-  type WatchRequest,
-} from '../../../src/history';
+import { findMalformed } from '../../../models/rules/responseShape';
+import { checkWatches } from '../../../models/rules/watch';
+import { shortened } from '../../../src/base/helpers/words';
+import type { OperationRequest } from '../../../src/etcd/client';
+import type { EtcdKeyValue, History, TxnOutput, WatchLog } from '../../../src/history';
+import { DELETIONS, featuresOf, REPLAY } from '../../cluster/targets/flaws';
 import { differingFields } from './assertions';
 
 export interface Mismatch {
-  /** The wrong field, and the traits of the request that it may depend on. */
+  /** The wrong field, or the violated rule. */
+  readonly field: string;
+  /** The features of its request, of which the first is the call. */
+  readonly features: readonly string[];
+  /** Those on which its defect may depend. */
   readonly topic: readonly string[];
-  /** All that the topic of a mismatch with the same cause may name. */
-  readonly traits: readonly string[];
+  /** Whether it is in what the row has asked for, so that no other row can explain it. */
+  readonly isOwn: boolean;
   readonly how: string;
+  /** The kind of defect, if the workloads have a name for it. */
+  readonly kind?: FindingKind;
 }
 
 /** What one watch has received. */
-export interface SeenWatch {
-  readonly request: WatchRequest;
+export interface SeenWatch extends WatchLog {
   readonly events: OracleEvent[];
-  /** Each progress notification, with the number of events before it. */
-  readonly progress: { readonly revision: number; readonly count: number }[];
+  readonly responses: WatchLog['responses'][number][];
+  /** The revision after the last write of the row before the watch. */
+  readonly next: number;
 }
 
-/** A store that lacks one of these fields lacks it in every kind of response. */
-const GENERAL_FIELD = /^(?:version|create|mod|lease|keys-only-lease|revision)$/;
-/** These fields depend on the call, but hardly on its options. */
-const FIELD_OF_CALL = /^(?:count|more|prevKv)$/;
-const CALL = /^(?:range|rangeStream|put|delete|txn|watch)$/;
-/** The fields of a request that are always set. */
-const operands = ['key', 'value', 'compare', 'success', 'failure'];
+const VALUE_LENGTH_MAX = 20;
+/** These do not depend on the options of a request, and many rows meet them. */
+const COMMON =
+  /^(?:version|create|mod|(?:keys-only-)?lease|revision|count|more|deleted|responses|watch-.+)$/;
+/** The options that ask for a field. Without them, it is a common one too. */
+const askedBy: Readonly<Record<string, RegExp>> = {
+  count: /with (?:limit|countOnly)/,
+  more: /with limit/,
+  prevKv: /(?:put|delete) with prevKv/,
+  succeeded: /^compare/,
+};
 
-interface Sent {
-  readonly f: string;
-  readonly key?: string;
-  readonly value: object;
+export function isCommon({ field, features }: Pick<Mismatch, 'field' | 'features'>): boolean {
+  const option = askedBy[field];
+  return option ? !features.some((one) => option.test(one)) : COMMON.test(field);
 }
 
 /** Whether the defect behind one mismatch would cause the other too. */
 export function explains(one: Mismatch, other: Mismatch): boolean {
-  return one.topic.every((trait) => other.traits.includes(trait));
+  // A request that finds the wrong keys may show that in any field.
+  const isAlike = one.field === other.field || one.field === 'kvs';
+  return isAlike && one.topic.every((feature) => other.features.includes(feature));
 }
 
-function optionsOf({ value }: Sent): readonly string[] {
-  return Object.keys(value).filter((name) => !operands.includes(name));
-}
-
-/** A stream or a transaction has the traits of the requests in it. */
-function traitsOf(request: Sent): readonly string[] {
-  const { f, value } = request;
-  if (f === 'rangeStream') return [...traitsOf({ f: 'range', value }), f];
-  if (f === 'txn') return [...leavesOf(request as EtcdRequest).flatMap(traitsOf), f];
-  if ('filters' in value) return [f, 'filters'];
-  const options = optionsOf(request).map((name) => name.replace(/^(?:min|max)/, ''));
-  return [f, ...options, ...('end' in value ? [] : ['one key'])];
-}
-
-export function mismatchOf(request: Sent, field: string, detail = ''): Mismatch {
-  const { f, key } = request;
-  const options = optionsOf(request);
+export function mismatchOf(
+  request: OperationRequest,
+  field: string,
+  { isAsked = false, detail = '', features = callsOf(request) } = {},
+): Mismatch {
+  const { f, key, value } = request;
+  const options = Object.keys(Object(value) as object).filter(
+    (name) => !['key', 'value', 'compare', 'success', 'failure'].includes(name),
+  );
   const form = options.length > 0 ? `${f} (${options.join(', ')})` : f;
-  const traits = traitsOf(request).filter((one) => !FIELD_OF_CALL.test(field) || CALL.test(one));
+  const isGeneral = f === 'range' && !(field in askedBy);
+  // Some stores treat past events in another way than live ones.
+  const calls = features.filter((one) => !isGeneral && (!one.includes(' ') || one === REPLAY));
+  const isShared = isCommon({ field, features });
   return {
-    topic: [`wrong ${field}`, ...(GENERAL_FIELD.test(field) ? [] : traits)],
-    // A request that finds the wrong keys may show that in any field.
-    traits: [`wrong ${field}`, 'wrong kvs', ...traitsOf(request)],
+    field,
+    features,
+    topic: isShared || field in askedBy ? calls : features,
+    isOwn: isAsked && !isShared,
     how: `a ${form}${key ? ` of ${JSON.stringify(key)}` : ''} is wrong in "${field}"${detail}`,
   };
 }
 
-/** Events that have not arrived yet are no mismatch, unless something later has overtaken them. */
+/** A stream or a transaction has the defects of the requests in it. */
+function callsOf(request: OperationRequest): readonly string[] {
+  const { success = [], failure = [] } = Object(request.value) as Record<
+    string,
+    OperationRequest[]
+  >;
+  const inner =
+    request.f === 'rangeStream' ? [{ ...request, f: 'range' }] : [...success, ...failure];
+  const span = 'end' in Object(request.value) || inner.length > 0 ? [] : ['of one key'];
+  return [...new Set([...featuresOf(request), ...span, ...inner.flatMap(callsOf)])];
+}
+
+/** Kubernetes reads the responses of a transaction only after a conflict. */
+export function mismatchesOfHistory(history: History, isKubernetes: boolean): readonly Mismatch[] {
+  return findMalformed(history).malformed.flatMap((one) => {
+    const { f, input: value, output } = one.operation;
+    if (f !== 'txn' || (isKubernetes && (output as TxnOutput).succeeded)) return [];
+    const detail = `: got ${one.actual}; expected ${one.expected}`;
+    return mismatchOf({ f, value }, 'responses', { detail });
+  });
+}
+
+interface WatchStyle {
+  readonly isKubernetes: boolean;
+  readonly prefix: string;
+}
+
+/** Events that have not arrived yet are no mismatch, unless a later one has overtaken them. */
 export function mismatchesOfWatch(
-  { request, events, progress }: SeenWatch,
+  watch: SeenWatch,
   expected: readonly OracleEvent[],
-  { isKubernetes, prefix }: { readonly isKubernetes: boolean; readonly prefix: string },
+  { isKubernetes, prefix }: WatchStyle,
 ): readonly Mismatch[] {
-  const watch = { f: 'watch', key: request.key.replace(prefix, ''), value: request };
+  const request = { f: 'watch', key: watch.request.key.replace(prefix, ''), value: watch.request };
   const nameOf = (event: OracleEvent | undefined): string =>
-    event ? `${event.type} ${JSON.stringify(event.kv.key.replace(prefix, ''))}` : 'no event';
+    event
+      ? `${event.type} ${JSON.stringify(event.kv.key.replace(prefix, ''))}${valueOf(event)}`
+      : 'no event';
+  const isPast = ({ kv }: OracleEvent): boolean => kv.mod < watch.next || kv.mod <= watch.created!;
   const remaining = [...expected];
-  const fields = new Set<string>();
-  for (const event of events) {
+  const wrong = (field: string, detail: string, at?: OracleEvent, isLost = false): Mismatch => {
+    const isDeletion = at?.type === 'delete' && (isLost || field === 'mod');
+    const isReplay = at ? isPast(at) : expected.some(isPast);
+    const features = featuresOf(request).filter(
+      (one) => (one !== REPLAY || isReplay) && (one !== DELETIONS || isDeletion),
+    );
+    return mismatchOf(request, field, { isAsked: true, detail, features });
+  };
+  const found = new Map<string, Mismatch>();
+  for (const event of watch.events) {
     // The API does not order the events of one revision.
     const index = remaining.findIndex(
-      (one) => one.kv.mod === remaining[0]!.kv.mod && nameOf(one) === nameOf(event),
+      (one) => one.kv.mod === remaining[0]!.kv.mod && isSameChange(event, one),
     );
     if (index < 0) {
       const detail = `: got ${nameOf(event)}; expected ${nameOf(remaining[0])}`;
-      return [mismatchOf(watch, 'events', detail)];
+      const isLost = remaining.some((one) => isSameChange(event, one));
+      return [{ ...wrong('events', detail, remaining[0], isLost), kind: findingKinds.missed }];
     }
     const wanted = remaining.splice(index, 1)[0]!;
-    const hasPrevious = request.prevKv === true && wanted.prevKv !== undefined;
-    const [one, other] = [event, wanted].map(({ type, kv, prevKv }) => ({
-      // The API says nothing about the other fields of a deleted key.
-      kv: type === 'delete' ? { mod: kv.mod } : isKubernetes ? asKubernetesReads(kv) : kv,
-      prevKv: hasPrevious && (isKubernetes ? prevKv?.value : prevKv),
-    }));
-    for (const field of differingFields(one, other)) fields.add(field);
+    for (const field of wrongFieldsOf(event, wanted, watch, isKubernetes))
+      if (!found.has(field)) found.set(field, wrong(field, '', wanted));
   }
-  const mismatches = [...fields].map((field) => mismatchOf(watch, field));
-  if (progress.some(({ revision, count }) => (expected[count]?.kv.mod ?? Infinity) <= revision))
-    mismatches.push(mismatchOf(watch, 'progress', ': a notification overtook an event'));
-  return mismatches;
+  // The rules pass over revision 0, since other tools may not record headers.
+  for (const { rev, isProgress, events } of watch.responses) {
+    const rule = isProgress ? 'watch-progress' : 'watch-not-future';
+    if (rev === 0 && (isProgress || events.length > 0))
+      found.set(rule, wrong(rule, ': a response has revision 0'));
+  }
+  // They also find an event by its revision.
+  for (const { rule, check, violation } of found.has('mod')
+    ? []
+    : checkWatches([watch], undefined)) {
+    const kind = violation?.kind ?? check;
+    if (violation) found.set(rule, { ...wrong(rule, `: ${kind.failureTitle}`), kind });
+  }
+  // Kubernetes reads the header only of a response without events.
+  return [...found.values()].filter(({ field }) => !isKubernetes || field !== 'watch-not-future');
+}
+
+function valueOf({ type, kv }: OracleEvent): string {
+  return type === 'put' ? ` = ${shortened(kv.value, VALUE_LENGTH_MAX)}` : '';
+}
+
+/** An event may have a wrong revision or a wrong value. With both, it is another event. */
+function isSameChange({ type, kv }: OracleEvent, other: OracleEvent): boolean {
+  const isAlike = type === 'delete' || kv.mod === other.kv.mod || kv.value === other.kv.value;
+  return type === other.type && kv.key === other.kv.key && isAlike;
+}
+
+function wrongFieldsOf(
+  event: OracleEvent,
+  wanted: OracleEvent,
+  { request }: SeenWatch,
+  isKubernetes: boolean,
+): readonly string[] {
+  const [one, other] = [event, wanted].map(({ type, kv, prevKv }) => ({
+    // The API says nothing about the other fields of a deleted key.
+    kv: type === 'delete' ? { mod: kv.mod } : isKubernetes ? asKubernetesReads(kv) : kv,
+    prevKv: request.prevKv && wanted.prevKv && (isKubernetes ? prevKv?.value : prevKv),
+  }));
+  const ofPrevious = differingFields(one!.prevKv, other!.prevKv).map((field) =>
+    COMMON.test(field) && field !== 'mod' ? field : 'prevKv',
+  );
+  return [...differingFields(one!.kv, other!.kv), ...ofPrevious];
 }
 
 function asKubernetesReads({ value, mod, create }: EtcdKeyValue): object {

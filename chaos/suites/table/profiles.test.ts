@@ -4,7 +4,6 @@ import { join } from 'node:path';
 
 import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
 import { profileNames } from '../../stage/workloads/profile';
-import { effectsOfRows } from './effects';
 import { rowsOf } from './profiles';
 import { sourceOf } from './sources';
 
@@ -26,13 +25,4 @@ it('each source that names a field or a call is in the protobuf files', () => {
     return type !== undefined && !new RegExp(`\\b${member}\\b`).test(body ?? '');
   });
   expect(missing.map(({ source }) => source)).toEqual([]);
-});
-
-it('each basis is a row of the same profile, and each list of effects belongs to a row', () => {
-  for (const rows of profileNames.map(rowsOf))
-    expect(rows.map(({ title }) => title)).toEqual(
-      expect.arrayContaining(rows.flatMap(({ basis }) => basis ?? [])),
-    );
-  const titles = profileNames.flatMap(rowsOf).map(({ title }) => title);
-  expect(Object.keys(effectsOfRows).filter((title) => !titles.includes(title))).toEqual([]);
 });

@@ -11,6 +11,7 @@ import { leaseRows } from './rows/leaseRows';
 import { maintenanceRows } from './rows/maintenanceRows';
 import { memberRows } from './rows/memberRows';
 import { orderRows } from './rows/orderRows';
+import { periodicRows } from './rows/progressRows';
 import type { RowDefinition, RowDefinitions } from './rowDefinition';
 import { rowIds } from './rowIds';
 import { streamRows } from './rows/streamRows';
@@ -33,7 +34,7 @@ const areas: Readonly<Record<ProfileName, readonly Area[]>> = {
   etcd: [
     ['keys and values', kvRows],
     ['transactions', txnRows],
-    ['watches', { ...watchRows, ...eventRows }],
+    ['watches', { ...watchRows, ...periodicRows, ...eventRows }],
     ['leases', leaseRows],
     ['members, maintenance, users', { ...memberRows, ...maintenanceRows, ...userRows }],
     ['awkward keys', keyRows, 'reads'],

@@ -1,6 +1,13 @@
 /** Turns a conformance table into check results, by which known.yaml can accept its failures. */
 import { defineCheck, findingOf } from '../../../models';
-import { failed, inconclusive, passed, withSteps, type CheckResult } from '../../../reports';
+import {
+  failed,
+  inconclusive,
+  passed,
+  withSteps,
+  type ApiTable,
+  type CheckResult,
+} from '../../../reports';
 import { isFailedRow } from '../../../reports/result/apiRows';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { capitalized } from '../../../src/base/helpers/words';
@@ -8,9 +15,19 @@ import { kinds } from '../../plans/format/kinds';
 import { numbered } from '../../plans/search/results';
 import type { ProfileName } from '../../stage/workloads/profile';
 import type { ProvenFinding } from '../../stage';
+import type { Incident } from '../../stage/supervisor';
+import { isCommon } from './mismatches';
 import type { Row } from './profiles';
-import type { Validated } from './validate';
 import type { Outcome } from './validation';
+
+export type Outcomes = ReadonlyMap<Row, Outcome>;
+
+export interface Validated {
+  readonly table: ApiTable;
+  readonly outcomes: Outcomes;
+  /** The hangs and crashes that no single row causes. */
+  readonly incidents: readonly Incident[];
+}
 
 export const API = 'api';
 
@@ -45,9 +62,12 @@ export function failureOfRow(
 
 function findingOfRow(row: Row, outcome: Outcome, profile: ProfileName): ProvenFinding {
   const { area, title, category, source } = row;
-  const { result, how = '', lines = [] } = outcome;
+  const { result, how = '', lines = [], isLate, mismatch } = outcome;
   const unserved = result === 'unsupported' ? kinds.rejected : kinds.broken;
-  const kind = result === 'wrong' ? { ...kinds.wrongResponse, category } : unserved;
+  // Only Kubernetes, which reads few fields, depends on each of them.
+  const isMild = profile === 'etcd' && mismatch && isCommon(mismatch) && !mismatch.kind;
+  const wrong = { ...kinds.wrongResponse, category: isMild ? 'api' : category } as const;
+  const kind = result === 'wrong' || (isLate && category !== 'api') ? wrong : unserved;
   const finding = findingOf(kind, {
     signature: signatureOfRow(row),
     row: title,

@@ -19,12 +19,14 @@ import {
 } from '../../../src/history';
 import type { WireCall } from '../../../src/etcd/client/wireTap';
 import { trustsProgress } from '../../../src/etcd/kubernetes';
+import { whyLeftOut, type Flaw } from '../../cluster/targets/flaws';
 import type { Step } from '../../plans/format/plan';
 import { COMPACTED, isAmong } from '../../plans/execute/expectedErrors';
 import {
   assertThat,
   ifSupported,
   isRejection,
+  LeftOut,
   RequestFailed,
   SetUpFailed,
   Untestable,
@@ -62,6 +64,10 @@ export interface RowSettings {
   readonly hasLogin?: boolean;
   /** The calls, of all rows so far, whose header lacked an id or the term. Default none. */
   readonly headerless?: ReadonlySet<string>;
+  /** The interval of progress notifications, if the members' flags set one. */
+  readonly progressMs?: number | undefined;
+  /** What the row must leave out. Default nothing. */
+  readonly flaws?: readonly Flaw[];
   /** The member that gets the requests. Default 0. */
   readonly endpoint?: number;
   /** Whether to wait longer for events, because they have been late before. Default false. */
@@ -83,6 +89,9 @@ export class RowContext {
   deviation: Deviation | undefined;
   /** Whether `write`, `remove` and `grant` only prepare what the row tests. */
   isSettingUp = true;
+  /** The features that the row has used, and those that it has done without. */
+  readonly used = new Set<string>();
+  readonly leftOut = new Set<string>();
   readonly audit: Audit;
   private readonly writeMode: WriteMode;
   private leaseCount = 0n;
@@ -115,6 +124,20 @@ export class RowContext {
     return { key: this.key, end: prefixEnd(this.key) };
   }
 
+  /** Whether the row may use a feature that it can do without. */
+  mayUse(feature: string): boolean {
+    const isBroken = this.settings.flaws?.some((flaw) => flaw.feature === feature) ?? false;
+    this[isBroken ? 'leftOut' : 'used'].add(feature);
+    return !isBroken;
+  }
+
+  /** @throws LeftOut if another row has shown one of these features to be broken. */
+  use(...features: readonly string[]): void {
+    const reason = whyLeftOut(this.settings.flaws ?? [], features);
+    if (features.every((feature) => this.mayUse(feature))) return;
+    throw new LeftOut(reason);
+  }
+
   /** Awaits a request that etcd serves, and throws if it fails. */
   async served<T>(pending: Promise<RequestOutcome<T>>): Promise<{ value: T; revision: number }> {
     const outcome = await pending;
@@ -124,6 +147,12 @@ export class RowContext {
 
   async send<Request extends EtcdRequest>(request: Request): Promise<OutputOf<Request['f']>> {
     return (await this.served(this.client.send(request, this.options))).value;
+  }
+
+  /** Sends a request that the row is about, so that a wrong response fails it in any case. */
+  ask<Request extends EtcdRequest>(request: Request): Promise<OutputOf<Request['f']>> {
+    this.audit.asked.add(request);
+    return this.send(request);
   }
 
   async call<Message, Response extends { header: ResponseHeader | undefined }>(
@@ -196,7 +225,9 @@ export class RowContext {
   /** Kubernetes lets the store choose the id. A live cluster accepts only those of the run. */
   async grant(ttlSeconds = LONG_SECONDS): Promise<Grant> {
     const lease = String(BigInt(this.leaseId) + LEASE_STRIDE * this.leaseCount++);
-    const value = { ttlSeconds, ...((this.settings.isLive || !this.isKubernetes) && { lease }) };
+    const hasId =
+      this.settings.isLive || (!this.isKubernetes && this.mayUse('leaseGrant with an id'));
+    const value = { ttlSeconds, ...(hasId && { lease }) };
     const sentMs = performance.now();
     return { ...(await this.setUp(this.send({ f: 'leaseGrant', value }))), sentMs };
   }
@@ -226,9 +257,11 @@ export class RowContext {
   async remove(name: string): Promise<number> {
     const request = op.delete(this.key + name);
     if (this.isKubernetes) return this.setUp(this.writeGuarded(request));
-    const outcome = await this.client.send(request, this.options);
+    const outcome = this.mayUse('delete') && (await this.client.send(request, this.options));
     // Some stores delete only in transactions.
-    return outcome.type === 'ok' ? outcome.revision : this.setUp(this.writeGuarded(request));
+    return outcome && outcome.type === 'ok'
+      ? outcome.revision
+      : this.setUp(this.writeGuarded(request));
   }
 
   /** Writes as Kubernetes does, in a transaction that compares the key's mod revision. */
@@ -236,7 +269,8 @@ export class RowContext {
     const { key } = write;
     for (let tries = 0; tries < TRIES_MAX; tries += 1) {
       const mod = (await this.read({ key, limit: 1 })).find((kv) => kv.key === key)?.mod ?? 0;
-      const failure = mod === 0 && write.f === 'put' ? [] : [op.range(key)];
+      const isCreation = mod === 0 && write.f === 'put';
+      const failure = !isCreation && this.mayUse('failure branch') ? [op.range(key)] : [];
       const txn = { compare: [op.compare(key, 'mod', mod)], success: [write], failure };
       const { value, revision } = await this.served(this.client.txn(txn, this.options));
       if (value.succeeded || write.f === 'delete') return revision;

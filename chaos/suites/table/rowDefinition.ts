@@ -19,8 +19,10 @@ export interface RowDefinition {
   readonly isSlow?: true;
   /** Whether it also judges the responses that other rows got, and so runs last. Default false. */
   readonly isSummary?: true;
-  /** The title of a simpler row. If that is wrong, a failure of this one shows nothing more. */
-  readonly basis?: string;
+  /** The features of requests that are left out of other rows and tests if this row fails. */
+  readonly tests?: readonly string[];
+  /** The fields and rules that it is about. If many rows meet such a mismatch, this one fails. */
+  readonly fields?: readonly string[];
   /** The title of a row with such requests in plain conditions. Its mismatches are ignored. */
   readonly control?: string;
   /** Whether it runs first, to decide if the others run among awkward keys. Default false. */
@@ -46,5 +48,7 @@ export function allWith(settings: Partial<RowDefinition>, rows: RowDefinitions):
     Object.entries(rows).map(([title, row]) => [title, { ...settings, ...row }]),
   );
 }
+
+export const keyFields = ['version', 'create', 'mod', 'lease'];
 
 export const compacting = { needs: 'compaction', mayDestroy: 'recent revisions' } as const;

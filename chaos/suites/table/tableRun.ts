@@ -1,19 +1,23 @@
 /**
- * Chooses which rows run on which cluster, and in which order.
+ * Chooses which rows run on which cluster, in which order, and what they leave out.
  *
- * Invariant: a row has the same result alone as in the whole table, because the rows that decide
- * its keys, or that may explain its mismatches, run even if they were not selected.
+ * Invariant: a failed row has used no feature that another row shows to be broken, and a late event
+ * counts only after a longer wait. A row has the same result alone as in the whole table, because
+ * the rows that decide its keys, or that may explain its failure, run even if they were not selected.
  */
-import { groupBy } from '../../../src/base/helpers/lists';
+import type { Flaw } from '../../cluster/targets/flaws';
 import type { Stage } from '../../stage';
 import type { Incident } from '../../stage/supervisor';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { Attempts } from './attempts';
-import { mayExplain, ownMismatch } from './blame';
+import { isAbout, mayExplain, withBlame, type Entry } from './blame';
+import { failedAmong, flawsOf, mayFollow, rootsAmong } from './flaws';
 import { kvRows } from './rows/kvRows';
-import type { RowDefinition } from './rowDefinition';
+import { risks, type RowDefinition } from './rowDefinition';
 import type { Row } from './profiles';
 import { Validation, type Outcome } from './validation';
+
+type RunRows = (rows: readonly Row[], isPatient?: boolean) => Promise<void>;
 
 interface TableRunOptions {
   readonly profile: ProfileName;
@@ -37,14 +41,17 @@ export class TableRun {
   busyReason: string | undefined;
   private readonly outcomes = new Map<Row, Outcome>();
   private readonly started = new Set<Row>();
-  private doneCount = 0;
+  /** The failed rows whose results stand, and what they show to be broken. */
+  private readonly settled = new Set<Row>();
+  private readonly flaws: Flaw[] = [];
 
   constructor(private readonly options: TableRunOptions) {}
 
-  /** The outcomes before any mismatch is blamed on a row, in the order of the table. */
-  get entries(): readonly (readonly [Row, Outcome])[] {
+  /** The outcomes in the order of the table. */
+  get entries(): readonly Entry[] {
     const { outcomes, options } = this;
-    return options.all.filter((row) => outcomes.has(row)).map((row) => [row, outcomes.get(row)!]);
+    const decided = options.all.filter((row) => outcomes.has(row));
+    return withBlame(decided.map((row) => [row, outcomes.get(row)!]));
   }
 
   get hasRowsLeft(): boolean {
@@ -77,38 +84,68 @@ export class TableRun {
     const { all, rows, onProgress } = this.options;
     const validation = new Validation(stage, attempts, (row) => {
       this.outcomes.set(row, validation.outcomes.get(row)!);
-      if (rows.includes(row)) onProgress?.(++this.doneCount, rows.length, row.title);
+      const doneCount = rows.filter((one) => this.outcomes.has(one)).length;
+      if (rows.includes(row)) onProgress?.(doneCount, rows.length, row.title);
     });
-    const run = (wanted: readonly Row[]): Promise<void> => {
-      const possible = wanted.filter(
-        (row) => !this.started.has(row) && (!row.needsFollowers || stage.names.length > 1),
-      );
-      for (const row of possible) this.started.add(row);
-      return validation.run(possible);
+    const isPossible = (row: Row): boolean =>
+      !this.started.has(row) && (!row.needsFollowers || stage.names.length > 1);
+    const run: RunRows = (wanted, isPatient) => {
+      for (const row of wanted) this.started.add(row);
+      // A row that gets no new result must not keep the one that was in doubt.
+      for (const row of wanted) this.outcomes.delete(row);
+      return validation.run(wanted, isPatient);
     };
     const keyRows = all.filter(({ isAboutKeys }) => isAboutKeys);
-    await run(keyRows);
+    await run(keyRows.filter(isPossible));
     // On a store that confuses keys, awkward ones would make every row fail.
     attempts.isAwkward = keyRows.every(
-      (row) => this.outcomes.get(row)?.result === 'works' && !(row.control && this.isBlamed(row)),
+      (row) => (row.control ? new Map(this.entries) : this.outcomes).get(row)?.result === 'works',
     );
     // A summary checks the responses of other rows.
-    await run(
-      rows.some(({ isSummary }) => isSummary)
-        ? [...new Set([...rows, ...all.filter(mayExplain)])]
-        : rows,
-    );
-    for (const area of groupBy(all.filter(mayExplain), (row) => row.area).values())
-      if (rows.some((row) => !row.control && this.isBlamed(row))) await run(area);
+    const hasSummary = rows.some(({ isSummary }) => isSummary);
+    const wanted = all.filter((row) => rows.includes(row) || (hasSummary && mayExplain(row)));
+    for (const risk of [undefined, ...risks, 'summary']) {
+      const isDue = (row: Row): boolean => (row.isSummary ? 'summary' : row.mayDestroy) === risk;
+      // Any other flaw may not matter to a row, but nobody need wait for events that cannot come.
+      attempts.flaws = this.flaws.filter(({ feature }) => feature.startsWith('watch'));
+      await run(wanted.filter((row) => isDue(row) && isPossible(row)));
+      attempts.flaws = this.flaws;
+      await this.settle(run, (row) => isPossible(row) && (!row.mayDestroy || isDue(row)));
+    }
     this.incidents.push(...validation.otherIncidents);
     this.stopReason = validation.stopReason;
     this.busyReason ??= validation.busyReason;
   }
 
-  /** Whether a row would fail only because of a mismatch. */
-  private isBlamed(row: Row): boolean {
-    const outcome = this.outcomes.get(row);
-    if (outcome === undefined || outcome.result === 'wrong') return false;
-    return ownMismatch([row, outcome], this.entries) !== undefined;
+  /** Runs the failed rows again without the features that other rows show to be broken. */
+  private async settle(run: RunRows, mayStart: (row: Row) => boolean): Promise<void> {
+    const { all, rows, profile } = this.options;
+    for (;;) {
+      const failed = failedAmong(this.entries, profile).filter(([row]) => !this.settled.has(row));
+      const isNeeded = failed.some(([row]) => rows.includes(row));
+      if (!isNeeded) return;
+      const rivals = all.filter((row) => mayStart(row) && failed.some((one) => mayCause(row, one)));
+      const effects = failed.filter((one) => mayFollow(one, this.flaws));
+      const roots = rootsAmong(failed);
+      const late = roots.filter(([, { isLate, isPatient }]) => isLate && !isPatient);
+      if (rivals.length > 0) await run(rivals);
+      else if (effects.length > 0) await run(effects.map(([row]) => row));
+      else if (late.length > 0)
+        await run(
+          late.map(([row]) => row),
+          true,
+        );
+      else {
+        for (const [row] of roots) this.settled.add(row);
+        this.flaws.push(...flawsOf(roots));
+      }
+    }
   }
+}
+
+/** Whether a row may show the defect behind this failure. */
+function mayCause(row: Row, [failed, { used = [], mismatch }]: Entry): boolean {
+  if (row.tests?.some((feature) => used.includes(feature))) return true;
+  if (mismatch === undefined || mismatch.isOwn || failed.control) return false;
+  return mayExplain(row) && (!isAbout(failed, mismatch) || isAbout(row, mismatch));
 }

@@ -2,39 +2,17 @@
 import { status } from '@grpc/grpc-js';
 import { beyondSample } from '../../../properties/setup/sample';
 import { RangeRequest } from '../../../src/api';
-import { EtcdClient } from '../../../src/etcd/client';
 import { trustsProgress } from '../../../src/etcd/kubernetes';
 import { FaultyStore, type StoreDefect } from '../../testing/faultyStores/faultyStore';
 import { stubCluster } from '../../stage/testing';
 import { endpoints } from '../../cluster/targets/live/endpoints';
 import { etcdProcess } from '../../cluster/targets/processes/etcdProcess';
 import { describeWithEtcd, quickTimings } from '../../testing';
-import { RowContext } from './rowContext';
 import { rowsOf } from './profiles';
-import { txnRows } from './rows/txnRows';
 import { validate } from './validate';
 import { rowIds } from './rowIds';
 
 jest.setTimeout(600_000);
-
-it('only one row depends on `succeeded` of a transaction without comparisons', async () => {
-  const store = await FaultyStore.start({
-    txn: async (request, next) => {
-      const response = await next(request);
-      return { ...response, succeeded: response.succeeded && request.compare.length > 0 };
-    },
-  });
-  const client = new EtcdClient({ endpoints: store.urls });
-  try {
-    const failed: string[] = [];
-    for (const [i, [title, { run }]] of Object.entries(txnRows).entries())
-      await run(new RowContext(client, `${title}/`, `${i + 1}`)).catch(() => failed.push(title));
-    expect(failed).toEqual(['an empty transaction']);
-  } finally {
-    client.close();
-    await store.close();
-  }
-});
 
 const unimplemented = { code: status.UNIMPLEMENTED };
 
@@ -149,8 +127,10 @@ beyondSample(it.concurrent)('validate reports no timeout that does not recur', a
 });
 
 describeWithEtcd('the API table of a real etcd', () => {
+  const oneMember = { ...quickTimings, memberCount: 1, byVersion: { progressSeconds: 1 } };
+
   it('has only the rows in which etcd departs from its documentation', async () => {
-    const cluster = etcdProcess({ ...quickTimings, memberCount: 1 });
+    const cluster = etcdProcess(oneMember);
     const { findings, version } = await validate({ cluster });
     expect(version).toMatch(/^3\./);
     // Releases before 3.4.25 also have etcd-io/etcd#15220.
@@ -167,7 +147,7 @@ describeWithEtcd('the API table of a real etcd', () => {
   });
 
   it('has every behaviour that Kubernetes needs', async () => {
-    const cluster = etcdProcess({ ...quickTimings, memberCount: 1 });
+    const cluster = etcdProcess(oneMember);
     const { findings, version } = await validate({ cluster, profile: 'kubernetes' });
     const others = findings.filter(({ result, isOptional }) => result !== 'works' && !isOptional);
     const unasked = { result: 'notTested', title: expect.stringMatching(/^progress/) as string };

@@ -5,9 +5,9 @@ import { answers, withSteps, type ApiTable, type ApiTableRow } from '../../../re
 import { KUBERNETES_VERSIONS } from '../../../src/etcd/kubernetes';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { runTest, type ClusterTest, type MakeCluster, type RunTestOptions } from '../../stage';
-import type { Incident } from '../../stage/supervisor';
 import { TargetError, type Cluster } from '../../cluster/targets/target';
-import { unexplainedSetUp, withBlame } from './blame';
+import { unexplainedSetUp } from './blame';
+import { failureOfRow, type Validated } from './results';
 import { TIMEOUT_MS } from './rowContext';
 import { rowsOf, type Row } from './profiles';
 import { sourceOf } from './sources';
@@ -29,15 +29,7 @@ export interface ValidateOptions extends Pick<RunTestOptions, 'signal' | 'direct
 
 /** The folder of the cluster with one member. */
 const ALONE = 'alone';
-
-export type Outcomes = ReadonlyMap<Row, Outcome>;
-
-export interface Validated {
-  readonly table: ApiTable;
-  readonly outcomes: Outcomes;
-  /** The hangs and crashes that no single row causes. */
-  readonly incidents: readonly Incident[];
-}
+const tableOptions = { progressSeconds: 1 };
 
 /** Returns the table of a cluster. @throws TargetError when the store cannot be reached. */
 export async function validate(options: ValidateOptions): Promise<ApiTable> {
@@ -49,10 +41,11 @@ export async function clustersOf(
   makeCluster: MakeCluster,
   directory: string,
 ): Promise<Pick<ValidateOptions, 'cluster' | 'alone'>> {
-  const cluster = await makeCluster(directory, {});
+  const cluster = await makeCluster(directory, tableOptions);
   const { memberCount, target } = cluster.description;
   if (memberCount === 1 || target === 'endpoints') return { cluster };
-  const alone = await makeCluster(join(directory, ALONE), { memberCount: 1, triesAlone: true });
+  const single = { ...tableOptions, memberCount: 1, triesAlone: true };
+  const alone = await makeCluster(join(directory, ALONE), single);
   return alone.description.memberCount === 1 ? { cluster, alone } : { cluster };
 }
 
@@ -75,8 +68,7 @@ export async function validateFully(options: ValidateOptions): Promise<Validated
       run.stopReason = error.message.split('\n', 1)[0];
     });
 
-  const entries = withBlame(run.entries);
-  const outcomes = new Map(entries.filter(([row]) => rows.includes(row)));
+  const outcomes = new Map(run.entries.filter(([row]) => rows.includes(row)));
   const { incidents, version } = run;
   const stopReason =
     outcomes.size < rows.length
@@ -88,7 +80,7 @@ export async function validateFully(options: ValidateOptions): Promise<Validated
     profile,
     ...(profile === 'kubernetes' && { kubernetesVersions: KUBERNETES_VERSIONS }),
     findings: rows.map((row) =>
-      tableRowOf(row, outcomes.get(row) ?? { result: 'notTested', how: stopReason! }),
+      tableRowOf(row, outcomes.get(row) ?? { result: 'notTested', how: stopReason! }, profile),
     ),
     incidents: incidents.map(({ finding: { kind, observed }, lines }) => ({
       kind,
@@ -125,7 +117,9 @@ async function onCluster(
   if (stop !== undefined) throw stop.error;
 }
 
-function tableRowOf(row: Row, { result, how, dependents, trace }: Outcome): ApiTableRow {
+function tableRowOf(row: Row, outcome: Outcome, profile: ProfileName): ApiTableRow {
+  const { result, how, dependents, trace } = outcome;
+  const category = failureOfRow(row, outcome, profile)?.finding.category;
   const { area, what, title, isOptional, source } = row;
   return {
     area,
@@ -134,6 +128,7 @@ function tableRowOf(row: Row, { result, how, dependents, trace }: Outcome): ApiT
     result,
     answer: answers[result],
     ...(how !== undefined && { how }),
+    ...(category && { category }),
     ...(dependents && { dependents }),
     ...(isOptional && { isOptional }),
     ...(trace && { trace }),

@@ -4,8 +4,7 @@
  * Rows overlap, so that a slow store gets its table in time. A row is tried again alone if it got
  * no response, or ran beside a hang or a panic, or on a busy machine. Invariant: a hang or a panic
  * is blamed on a row only if the row causes it on a member that was just restarted, so it spoils no
- * other row. A timeout counts only if it recurs: that of a request while its row runs alone, and
- * that of an event with a longer wait.
+ * other row. The timeout of a request counts only if it recurs while its row runs alone.
  */
 import { MachineBusy } from '../../time/clock';
 import { proofs, confirmationStateOf, type Recurrence } from '../../plans/triage/confirmation';
@@ -14,17 +13,13 @@ import { Supervisor, type Incident } from '../../stage/supervisor';
 import { SETTLE_MS } from '../../cluster/targets/logs/survivedPanics';
 import { pause } from '../../time/wait';
 import type { Attempt, Attempts } from './attempts';
-import { risks } from './rowDefinition';
+import type { Mismatch } from './mismatches';
 import { TIMEOUT_MS } from './rowContext';
 import type { Row } from './profiles';
 
 export interface Outcome extends Attempt {
   /** The hang or crash that this row causes. */
   readonly incident?: Incident;
-  /** If the row's check failed: the row itself, or the wrong one that it builds on. */
-  readonly wrongRow?: Row;
-  /** How it has failed, if `how` begins with the row that it builds on. */
-  readonly ownHow?: string | undefined;
   /** Set if the row was waiting when the store hung, and could not be tried again. */
   readonly isUnproven?: true;
 }
@@ -58,6 +53,7 @@ export class Validation {
   private readonly supervisor: Supervisor;
   /** Whether the store has had no row since its last restart. */
   private isFresh = false;
+  private isPatient = false;
   private givenUpReason: string | undefined;
 
   constructor(
@@ -82,45 +78,42 @@ export class Validation {
     );
   }
 
-  async run(rows: readonly Row[]): Promise<void> {
+  /** Runs the harmless rows side by side, and then the others in turn. */
+  async run(rows: readonly Row[], isPatient = false): Promise<void> {
+    const isAlone = ({ mayDestroy, isSummary }: Row): boolean => Boolean(mayDestroy ?? isSummary);
     const queue = rows
-      .filter(({ mayDestroy, isSummary }) => !mayDestroy && !isSummary)
+      .filter((row) => !isAlone(row))
       .sort((a, b) => Number(b.isSlow ?? false) - Number(a.isSlow ?? false));
+    this.isPatient = isPatient;
     while (queue.length > 0 && this.stopReason === undefined)
       for (const row of await this.runOverlapping(queue)) await this.runAlone(row);
-    for (const risk of risks)
-      for (const row of rows) if (row.mayDestroy === risk) await this.runAlone(row);
-    for (const row of rows) if (row.isSummary) await this.runAlone(row);
+    for (const row of rows.filter(isAlone)) await this.runAlone(row);
   }
 
   private async attempt(row: Row): Promise<Attempt> {
-    const first = await this.attempts.run(row);
-    // A row whose basis has timed out is not reported, so it need not wait again.
-    const hasLateBasis = [...this.outcomes].some(
-      ([{ title }, one]) => title === row.basis && one.isLate,
-    );
-    const mayPass =
-      (first.isLate ? !hasLateBasis : first.isOfSetUp) && this.stopReason === undefined;
+    const first = await this.attempts.run(row, this.isPatient);
+    const mayPass = first.isOfSetUp && this.stopReason === undefined;
     return this.confirmed(row, mayPass ? await this.attempts.run(row, true) : first);
   }
 
   /** A rare race of the store can show in any row, so only a mismatch that recurs is the row's. */
   private async confirmed(row: Row, first: Attempt): Promise<Attempt> {
-    const topicsOf = ({ mismatches = [] }: Attempt) => mismatches.map(({ topic }) => topic.join());
+    const topicOf = ({ field, topic }: Mismatch): string => [field, ...topic].join();
+    const topicsOf = ({ mismatches = [] }: Attempt) => mismatches.map(topicOf);
     const seen = topicsOf(first);
     const isOpen = (topic: string): boolean => !this.recurring.has(topic);
     // A concurrent row is about a race, so one mismatch proves its defect.
     if (row.isConcurrent || !seen.some(isOpen)) return first;
     let last = first;
     for (let tries = 0; tries < MISMATCH_TRIES && seen.some(isOpen); tries++) {
-      last = await this.attempts.run(row);
+      last = await this.attempts.run(row, this.isPatient);
       if (this.stopReason !== undefined) return first;
       for (const topic of topicsOf(last)) if (seen.includes(topic)) this.recurring.add(topic);
       seen.push(...topicsOf(last));
     }
-    const once = first.mismatches!.find(({ topic }) => isOpen(topic.join()));
+    const once = first.mismatches!.find((one) => isOpen(topicOf(one)));
     if (once === undefined) return first;
-    const mismatches = last.mismatches?.filter(({ topic }) => !isOpen(topic.join())) ?? [];
+    const mismatches = last.mismatches?.filter((one) => !isOpen(topicOf(one))) ?? [];
     return { how: `only once, ${once.how}`, ...last, mismatches };
   }
 

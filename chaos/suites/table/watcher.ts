@@ -9,19 +9,18 @@ import {
   type WatchStream,
 } from '../../../src/etcd/client';
 import { WatchReader } from '../../../src/etcd/client/watchReader';
-import type { EtcdKeyValue } from '../../../src/history';
+import type { OracleEvent } from '../../../models/oracle/naiveModel';
+import { DELETIONS, PROGRESS, REPLAY } from '../../cluster/targets/flaws';
 import { pause, pollUntil } from '../../time/wait';
-import { assertEqual, assertThat, isRejection, Late, RequestFailed } from './assertions';
+import { assertThat, ifSupported, isRejection, Late, RequestFailed } from './assertions';
 import type { SeenWatch } from './mismatches';
 import type { RowDefinition } from './rowDefinition';
 import type { RowContext } from './rowContext';
 
-export interface SeenEvent {
-  readonly isPut: boolean;
-  readonly kv: EtcdKeyValue;
-  readonly prevKv: EtcdKeyValue | undefined;
-  readonly watchId: bigint;
-}
+/** The features of a stream with several watches, and with more than a simple row needs. */
+export const SECOND_WATCH = 'watch beside another';
+export const MANY_WATCHES = 'watch among many';
+const FEW_WATCHES_MAX = 3;
 
 /** For how much responsive time a stream may bring no event, at first and in a second run. */
 const silenceMs = { first: 2_500, patient: 10_000 };
@@ -29,7 +28,6 @@ const silenceMs = { first: 2_500, patient: 10_000 };
 const WAITS_MAX = 6;
 /** How long to wait to confirm that no event arrives. */
 export const QUIET_MS = 200;
-const PROGRESS_REQUESTS_MAX = 15;
 
 export class Watcher implements Disposable {
   readonly responses: WatchResponse[] = [];
@@ -50,7 +48,7 @@ export class Watcher implements Disposable {
     );
   }
 
-  get events(): readonly SeenEvent[] {
+  get events(): readonly OracleEvent[] {
     return this.responses.flatMap(eventsOf);
   }
 
@@ -62,40 +60,75 @@ export class Watcher implements Disposable {
     const response = this.reader.read(message);
     if (response === undefined) return;
     this.responses.push(response);
-    const { created, canceled, watchId, events, header } = response;
-    if (created && this.uncreated.length > 0) this.watches.set(watchId, this.uncreated.shift()!);
+    const { created, canceled: isCanceled, watchId, header, compactRevision } = response;
+    const rev = Number(header?.revision ?? 0);
+    if (created && this.uncreated.length > 0)
+      this.watches.set(watchId, Object.assign(this.uncreated.shift()!, { created: rev }));
     if (created) return this.onCreated?.();
+    const { ignoresDeletions } = this.ctx.audit;
+    const kept = eventsOf(response).filter(({ type }) => type === 'put' || !ignoresDeletions);
+    const events = kept.map(({ type, kv }) => ({ type, key: kv.key, rev: kv.mod }));
+    const isProgress = response.events.length === 0 && !isCanceled;
     for (const [id, watch] of this.watches) {
-      if (canceled || (watchId !== id && watchId !== -1n)) continue;
-      for (const { isPut, kv, prevKv } of eventsOf(response))
-        watch.events.push({ type: isPut ? 'put' : 'delete', kv, prevKv });
-      if (events.length === 0)
-        watch.progress.push({ revision: Number(header?.revision), count: watch.events.length });
+      if (watchId !== id && (watchId !== -1n || isCanceled)) continue;
+      watch.events.push(...kept);
+      watch.responses.push({
+        rev,
+        events,
+        isProgress,
+        isCanceled,
+        compacted: Number(compactRevision),
+      });
     }
   }
 
   /** Creates a watch and returns its id. Without a key, it watches all keys of the row. */
   async create(init: Partial<WatchInit> = {}): Promise<bigint> {
-    const { length } = this.responses;
-    const creation = () => this.responses.slice(length).find(({ created }) => created);
-    const request = { ...(init.key === undefined ? this.ctx.all : { key: init.key }), ...init };
-    const watch = { request, events: [], progress: [] };
-    this.uncreated.push(watch);
-    this.ctx.audit.watches.push(watch);
+    const { ctx, responses } = this;
+    const { length } = responses;
+    const creation = () => responses.slice(length).find(({ created }) => created);
+    const request = { ...(init.key === undefined ? ctx.all : { key: init.key }), ...init };
+    if (this.watches.size > 0) ctx.use(SECOND_WATCH);
+    if (this.watches.size >= FEW_WATCHES_MAX) ctx.use(MANY_WATCHES);
     // Polling would give a store time to finish a watch that it has confirmed too early.
     const created = new AbortController();
     this.onCreated = () => created.abort();
     this.stream.create(request);
+    const watch = {
+      name: 'a watch',
+      request,
+      events: [],
+      responses: [],
+      next: ctx.audit.latest + 1,
+    };
+    this.uncreated.push(watch);
+    ctx.audit.watches.push(watch);
     await pause(QUIET_MS, created.signal);
     await this.until('a watch to be created', () => creation() !== undefined);
     return creation()!.watchId;
   }
 
   /** Watches a key, a folder such as `a/` or all keys, as an informer does after a list. */
-  createAfter(revision: number, name = ''): Promise<bigint> {
-    const key = this.ctx.key + name;
-    const range = key.endsWith('/') && { end: prefixEnd(key) };
-    return this.create({ key, ...range, revision: revision + 1, prevKv: true });
+  createAfter(revision: number, name = '', init?: Partial<WatchInit>): Promise<bigint> {
+    const { ctx } = this;
+    const key = ctx.key + name;
+    return this.create({
+      key,
+      ...(key.endsWith('/') && { end: prefixEnd(key) }),
+      ...((revision < ctx.audit.latest || ctx.mayUse(REPLAY)) && { revision: revision + 1 }),
+      ...(init?.prevKv !== false && ctx.mayUse('watch with prevKv') && { prevKv: true }),
+      ...init,
+    });
+  }
+
+  /** Adds such a watch of past events, unless the store cannot replay them. */
+  async replayAfter(...given: Parameters<Watcher['createAfter']>): Promise<void> {
+    await ifSupported(this.createAfter(...given));
+  }
+
+  requestProgress(): void {
+    this.ctx.use(PROGRESS);
+    this.stream.requestProgress();
   }
 
   /** Cancels a watch without waiting for the confirmation, and expects no more events of it. */
@@ -106,35 +139,18 @@ export class Watcher implements Disposable {
 
   /** Waits until each watch has reached its last event. The model checks the events. */
   async complete(): Promise<void> {
-    const ends = [...this.watches.values()].map(({ request, events }) => {
-      const expected = this.ctx.audit.eventsFor(request);
-      return (): boolean =>
-        events.length >= expected.length || events.at(-1)?.kv.mod === expected.at(-1)!.kv.mod;
-    });
-    await this.until('the events of all writes', () => ends.every((isReached) => isReached()));
+    const { audit } = this.ctx;
+    const isComplete = (watch: SeenWatch): boolean => {
+      const expected = audit.eventsFor(watch);
+      const { length } = watch.events;
+      return length >= expected.length || watch.events.at(-1)?.kv.mod === expected.at(-1)!.kv.mod;
+    };
+    const watches = [...this.watches.values()];
+    await this.until('the events of all writes', () => watches.every(isComplete));
     await pause(QUIET_MS);
-  }
-
-  /** Writes a watched key and another one, and expects a progress notification for both. */
-  async expectProgress(): Promise<void> {
-    await this.ctx.requireProgress();
-    await this.ctx.write('watched/a=1');
-    await this.first(1);
-    const revision = await this.ctx.write('unwatched=1');
-    const progress = () => this.responses.filter((one) => !one.created && one.events.length === 0);
-    const isCurrent = (): boolean =>
-      progress().some(({ header }) => (header?.revision ?? 0) >= revision);
-    // A store may ignore a request while the watch is behind, so Kubernetes repeats it too.
-    for (let count = 0; count < PROGRESS_REQUESTS_MAX && !isCurrent(); count++) {
-      this.stream.requestProgress();
-      await pause(QUIET_MS);
-    }
-    await this.until('a progress notification with the latest revision', isCurrent);
-    const next = await this.ctx.write('watched/a=2');
-    assertThat(
-      (progress()[0]!.header?.revision ?? 0) < next,
-      'reports progress beyond a later write',
-    );
+    // A compaction may end a watch that has no events to wait for.
+    if (this.cancellations.every((one) => one.compactRevision === 0n))
+      this.assertOpen('the end of the row');
   }
 
   async until(what: string, condition: () => boolean): Promise<void> {
@@ -155,45 +171,25 @@ export class Watcher implements Disposable {
     this.giveUp(what);
   }
 
+  private assertOpen(what: string): void {
+    const end = this.cancellations.find(({ watchId }) => this.watches.has(watchId));
+    assertThat(!end, `canceled (${end?.cancelReason || 'no reason'}) before ${what}`);
+  }
+
   /** A missing response is wrong only if the stream shows that it will never come. */
   private giveUp(what: string): never {
     const { flaw } = this.reader;
-    const end = this.cancellations.find(({ watchId }) => this.watches.has(watchId));
     assertThat(!flaw, `etcd's client would wait in vain for ${what}: ${flaw}`);
-    assertThat(!end, `canceled (${end?.cancelReason || 'no reason'}) before ${what}`);
+    this.assertOpen(what);
     throw new Late(`timed out waiting for ${what}, while the member served reads`);
   }
 
-  async first(count: number): Promise<readonly SeenEvent[]> {
-    await this.until(counted(count, 'event'), () => this.events.length >= count);
-    return this.events.slice(0, count);
-  }
-
-  /** Waits for `count` events and for any excess ones. Returns them as `put a=1, delete b`. */
-  async eventsAfter(count: number): Promise<string> {
-    await this.first(count);
-    await pause(QUIET_MS);
-    return this.texts.join(', ');
-  }
-
-  private get texts(): readonly string[] {
-    const { ctx } = this;
-    return this.events.map(({ isPut, kv }) =>
-      isPut ? `put ${ctx.formatKvs([kv])}` : `delete ${kv.key.slice(ctx.key.length)}`,
-    );
-  }
-
-  /** Expects exactly these events, and no cancellation. */
-  async expect(...expected: readonly string[]): Promise<void> {
-    const isDecided = (): boolean =>
-      this.texts.length >= expected.length ||
-      this.texts.some((text, i) => text !== expected[i]) ||
-      this.cancellations.length > 0;
-    await this.until(`the events "${expected.join(', ')}"`, isDecided);
-    const events = await this.eventsAfter(0);
-    const [end] = this.cancellations;
-    const suffix = end ? `, then canceled (${end.cancelReason || 'no reason'})` : '';
-    assertEqual(`${events || 'no event'}${suffix}`, expected.join(', ') || 'no event');
+  /** Waits for the deletions that a lease causes, of which the model knows no revision. */
+  async untilDeleted(count: number): Promise<void> {
+    this.ctx.use(DELETIONS);
+    const keys = () =>
+      new Set(this.events.flatMap(({ type, kv }) => (type === 'put' ? [] : kv.key)));
+    await this.until(counted(count, 'delete event'), () => keys().size === count);
   }
 
   [Symbol.dispose](): void {
@@ -201,20 +197,21 @@ export class Watcher implements Disposable {
   }
 }
 
-function eventsOf({ events, watchId }: WatchResponse): readonly SeenEvent[] {
+function eventsOf({ events }: WatchResponse): readonly OracleEvent[] {
   return events.map(({ type, kv = KeyValue.create(), prevKv }) => ({
-    isPut: type === Event_EventType.PUT,
+    type: type === Event_EventType.PUT ? 'put' : 'delete',
     kv: fromWire.kv(kv),
     prevKv: prevKv && fromWire.kv(prevKv),
-    watchId,
   }));
 }
 
+/** Gives a row a stream. At its end, the row waits for all events that are due. */
 export function watching(
   run: (ctx: RowContext, watcher: Watcher) => Promise<void>,
 ): RowDefinition['run'] {
   return async (ctx) => {
     using watcher = new Watcher(ctx);
-    return await run(ctx, watcher);
+    await run(ctx, watcher);
+    await watcher.complete();
   };
 }

@@ -3,10 +3,25 @@ import type { ProfileName } from '../../stage/workloads/profile';
 import { Stage } from '../../stage';
 import { stubCluster } from '../../stage/testing';
 import { referenceProcess } from '../../cluster/targets/processes/referenceProcess';
+import type { Cluster } from '../../cluster/targets/target';
 import { Attempts, withMismatch, type Attempt } from '../../suites/table/attempts';
 import type { Row } from '../../suites/table/profiles';
 import { quickTimings } from '..';
 import { startFront, type Alteration } from './front';
+
+/** Starts one member of the reference store behind a front. Its cluster may be opened repeatedly. */
+export async function alteredStore(alteration: Alteration): Promise<Cluster & AsyncDisposable> {
+  const argvExtra = ['--watch-progress-notify-interval=1s'];
+  const store = await referenceProcess({ ...quickTimings, memberCount: 1, argvExtra }).start();
+  const front = await startFront(new URL(store.members()[0]!.clientUrl).host, alteration);
+  return {
+    ...stubCluster(front.url, { program: (name) => store.program!(name) }),
+    [Symbol.asyncDispose]: async () => {
+      front[Symbol.dispose]();
+      await store[Symbol.asyncDispose]();
+    },
+  };
+}
 
 export class RowBench implements AsyncDisposable {
   private alteration: Alteration = () => ({});
@@ -38,13 +53,10 @@ export class RowBench implements AsyncDisposable {
 
   private async open(): Promise<NonNullable<RowBench['opened']>> {
     this.alteration = () => ({});
-    const store = await referenceProcess({ ...quickTimings, memberCount: 1 }).start();
-    const { host } = new URL(store.members()[0]!.clientUrl);
-    const front = await startFront(host, (rpc) => this.alteration(rpc));
-    const stage = await Stage.open(stubCluster(front.url), { name: 'rows', seed: '' });
+    const store = await alteredStore((rpc) => this.alteration(rpc));
+    const stage = await Stage.open(store, { name: 'rows', seed: '' });
     const close = async (): Promise<void> => {
       await stage.close();
-      front[Symbol.dispose]();
       await store[Symbol.asyncDispose]();
     };
     return { attempts: new Attempts(stage, 'puts'), close };

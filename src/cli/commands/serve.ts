@@ -76,7 +76,9 @@ const optionGroups = {
   'Common options':
     '--name --data-dir --listen-client-urls --listen-peer-urls --initial-cluster ' +
     '--initial-cluster-state --log-level',
-  Member: '--advertise-client-urls --listen-metrics-urls --enable-pprof --bcrypt-cost',
+  Member:
+    '--advertise-client-urls --listen-metrics-urls --enable-pprof --bcrypt-cost ' +
+    '--watch-progress-notify-interval',
   Cluster:
     '--initial-advertise-peer-urls --initial-cluster-token --heartbeat-interval ' +
     '--election-timeout --strict-reconfig-check',
@@ -145,6 +147,10 @@ const flags = {
     help: 'cost of password hashes, from 4 to 12',
     parse: hashCost,
     default: hashCosts.usual,
+  },
+  '--watch-progress-notify-interval <duration>': {
+    help: 'time between the progress notifications of idle watches, in whole seconds; default 10m',
+    parse: duration,
   },
   '--max-txn-ops <n>': {
     help: 'maximum operations per transaction',
@@ -243,6 +249,7 @@ function toConfig(options: ServeOptions): MemberConfig {
     maxRequestBytes: options.maxRequestBytes,
     maxTxnOps: options.maxTxnOps,
     hashCost: options.bcryptCost,
+    progressIntervalMs: options.watchProgressNotifyInterval || undefined,
     quotaBackendBytes: options.quotaBackendBytes,
     strictReconfigCheck: options.strictReconfigCheck,
     initialCorruptCheck: options.experimentalInitialCorruptCheck,

@@ -52,7 +52,7 @@ import type { Latency } from './latency';
 import type { Login, LoginTarget, User } from './login';
 import { LoginWatchCall } from './loginWatchCall';
 import { Observers, type OperationRequest, type RequestObserver } from './observers';
-import { mapOutcome, type RequestOutcome } from './outcome';
+import { mapOutcome, type Failure, type RequestOutcome } from './outcome';
 import { blocked, type RequestGate } from './requestGate';
 import { WatchStream, type WatchHandlers } from './watchStream';
 
@@ -71,6 +71,8 @@ export interface EtcdClientOptions extends Omit<ConnectionOptions, 'endpoint'> {
   readonly rootLogin?: Login;
   /** Filters and rate-limits requests before they are sent. Default: no restrictions. */
   readonly gate?: RequestGate;
+  /** Says why a request about keys, leases or watches must count as unsupported, if it must. */
+  readonly leavesOut?: (request: OperationRequest) => string | undefined;
   /** The key that `healthy` reads. Default `health`, as in etcdctl. */
   readonly healthKey?: string;
 }
@@ -126,6 +128,12 @@ export class EtcdClient {
     return this.observers.add(observer);
   }
 
+  /** Returns the failure of a request that `leavesOut` keeps from the store. */
+  readonly leftOut = (request: OperationRequest): Failure | undefined => {
+    const error = this.options.leavesOut?.(request);
+    return error === undefined ? undefined : { type: 'fail', code: 'unimplemented', error };
+  };
+
   /** Sends a request given as `{ f, key, value }`. `range`, `put` etc. are shorthands for this. */
   async send<Request extends EtcdRequest>(
     request: Request,
@@ -135,7 +143,9 @@ export class EtcdClient {
     const mappedRequest = namespace === undefined ? request : mapFields(request, namespace.toStore);
     const outcome = await exchange(mappedRequest, async (rpc, message, outputOf) => {
       const onCompleted = this.observers.invoke(mappedRequest, options);
-      const result = mapOutcome(await this.sendThroughGate(rpc, message, options), outputOf);
+      const result =
+        this.leftOut(mappedRequest) ??
+        mapOutcome(await this.sendThroughGate(rpc, message, options), outputOf);
       onCompleted?.(result);
       return result as RequestOutcome<OutputOf<Request['f']>>;
     });
@@ -188,9 +198,13 @@ export class EtcdClient {
     return this.send({ f: 'leaseKeepAlive', value: { lease } }, options);
   }
 
-  /** Opens a stream for many renewals. Observers do not see them, and `login` is not used. */
+  /**
+   * Opens a stream for many renewals, which observers do not see. It keeps the token that `login`
+   * has now, so a request that renews a stale one should precede it.
+   */
   keepAliveStream(handlers: KeepAliveHandlers, options?: RequestOptions): KeepAliveStream {
-    const settings = this.settings(options, options?.token ?? this.options.token);
+    const { login, token } = this.options;
+    const settings = this.settings(options, options?.token ?? login?.current?.token ?? token);
     return openKeepAliveStream(this.connection(options), settings, handlers, this.gate);
   }
 
@@ -264,17 +278,12 @@ export class EtcdClient {
     };
     const invoke = (request: OperationRequest) => this.observers.invoke(request, options);
     const { login } = this.options;
-    if (login === undefined || options?.token !== undefined) {
-      return new WatchStream(
-        open(options?.token ?? this.options.token),
-        handlers,
-        this.gate,
-        invoke,
-      );
-    }
     const check = () => this.range({ key: this.healthKey, serializable: true }, options);
-    const call = new LoginWatchCall({ login, target: loginTargetOf(connection), open, check });
-    return new WatchStream(call, handlers, this.gate, invoke);
+    const call =
+      login === undefined || options?.token !== undefined
+        ? open(options?.token ?? this.options.token)
+        : new LoginWatchCall({ login, target: loginTargetOf(connection), open, check });
+    return new WatchStream(call, handlers, this.gate, invoke, this.leftOut);
   }
 
   /** Waits for the rate limit in advance, so that callers can record accurate invocation times. */

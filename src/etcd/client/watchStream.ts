@@ -53,6 +53,8 @@ export interface WatchCall {
   cancel(): void;
 }
 
+export const progressRequest = { f: 'progress request' } as const;
+
 export function watchCreateRequest(init: WatchInit): WatchCreateRequest {
   return {
     key: toBuffer(init.key),
@@ -82,6 +84,7 @@ export class WatchStream {
     handlers: WatchHandlers,
     private readonly gate?: RequestGate,
     private readonly invoke?: (request: OperationRequest) => OnCompleted | undefined,
+    private readonly leftOut?: (request: OperationRequest) => WatchEnd | undefined,
   ) {
     const end = (cause: WatchEnd) => {
       if (this.hasEnded) return;
@@ -107,6 +110,8 @@ export class WatchStream {
     if (this.hasEnded) return;
     const { key, watchId, ...options } = watch;
     const value = watchId ? { ...options, watchId: String(watchId) } : options;
+    const failure = this.leftOut?.({ f: 'watch', key, value });
+    if (failure !== undefined) return this.abandon(failure);
     const finish = this.invoke?.({ f: 'watch', key, value });
     if (finish !== undefined) this.creations.push(finish);
     this.send({ $case: 'createRequest', value: watchCreateRequest(watch) });
@@ -118,6 +123,8 @@ export class WatchStream {
 
   /** Requests a progress notification: the revision up to which all events were delivered. */
   requestProgress(): void {
+    const failure = this.leftOut?.(progressRequest);
+    if (failure !== undefined) return this.abandon(failure);
     this.send({ $case: 'progressRequest', value: {} });
   }
 
@@ -125,12 +132,8 @@ export class WatchStream {
   send(requestUnion: WatchRequest['requestUnion']): void {
     if (this.hasEnded) return;
     const admission = this.gate?.admit(WatchService.watch.path, { requestUnion });
-    if (admission?.refusal === undefined) {
-      this.stream.write(admission?.request ?? { requestUnion });
-      return;
-    }
-    this.stream.cancel();
-    this.end(blocked(admission.refusal));
+    if (admission?.refusal !== undefined) return this.abandon(blocked(admission.refusal));
+    this.stream.write(admission?.request ?? { requestUnion });
   }
 
   /** Stops reading, like a slow client. The server sees backpressure once the buffers fill. */
@@ -145,5 +148,10 @@ export class WatchStream {
   /** Cancels the stream; `onEnd` is called afterwards. */
   close(): void {
     this.stream.cancel();
+  }
+
+  private abandon(cause: WatchEnd): void {
+    this.stream.cancel();
+    this.end(cause);
   }
 }

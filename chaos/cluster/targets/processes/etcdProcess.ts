@@ -3,7 +3,13 @@ import { constants, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
 
 import { TargetError } from '../target';
-import { assertMixable, versionOf, type VersionedBinary, type VersionPair } from './binaryVersions';
+import {
+  acceptsFlag,
+  assertMixable,
+  versionOf,
+  type VersionedBinary,
+  type VersionPair,
+} from './binaryVersions';
 import type { ProcessClusterOptions } from '../clusterOptions';
 import { ProcessCluster } from './processCluster';
 import { canAccess } from '../../../../src/base/runtime/systemFiles';
@@ -69,7 +75,7 @@ export function etcdProcess(options: EtcdProcessOptions = {}): ProcessCluster {
   const command = findBinary(binary);
   const versions = newer === undefined ? {} : { versions: versionsOf(binary, newer) };
   const hasVersionedOptions = Object.values(byVersion).some((value) => value !== undefined);
-  const versioned = hasVersionedOptions ? versionedFlags(versionOf(command), byVersion) : [];
+  const versioned = hasVersionedOptions ? acceptedFlags(command, byVersion) : [];
   const bcrypt = cheapHashes === true ? cheapHashFlags(command) : [];
   const common = { target: 'etcd', command, argvExtra: [...argvExtra, ...bcrypt, ...versioned] };
   const known = {
@@ -86,6 +92,15 @@ export interface VersionedOptions {
   readonly progressSeconds?: number | undefined;
   /** Whether leaders checkpoint the remaining TTL of long leases in the log. Default false. */
   readonly leaseCheckpoints?: boolean | undefined;
+}
+
+/** The first releases of etcd 3.4, and older ones, cannot set the interval of progress. */
+function acceptedFlags(command: string, options: VersionedOptions): readonly string[] {
+  const version = versionOf(command);
+  const lacksFlag =
+    /^3\.[0-4]\./.test(version) &&
+    !acceptsFlag(command, '--experimental-watch-progress-notify-interval=1s');
+  return versionedFlags(version, lacksFlag ? { ...options, progressSeconds: undefined } : options);
 }
 
 /** Returns an etcd version's flags. If versions are mixed, pass the older: 3.6 takes old names. */

@@ -6,7 +6,8 @@
  * A watch's responses are recorded when it ends. The last watches stay open after the workload: a
  * watch that survived the faults must eventually deliver every event.
  */
-import { FROM_KEY } from '../../../../src/etcd/client';
+import { FROM_KEY, type WatchInit } from '../../../../src/etcd/client';
+import { progressRequest } from '../../../../src/etcd/client/watchStream';
 import type { WatchFilter, WatchLog, WatchRequest } from '../../../../src/history';
 import { historyRevision } from '../../../cluster/targets/storeScope';
 import { pause } from '../../../time/wait';
@@ -20,6 +21,7 @@ const REOPEN_MS = 50;
 const PAST_MAX = 200;
 const FUTURE_MAX = 20;
 const WATCHES_PER_STREAM_MAX = 3;
+const DRAWS_MAX = 1_000;
 
 export class WatchClients extends WatcherGroup<Watcher> {
   constructor(options: WatcherOptions) {
@@ -63,15 +65,19 @@ class RandomWatcher extends Watcher {
   private async driveStream(until: AbortSignal): Promise<void> {
     const { random } = this;
     // Right after creation, a progress notification is most likely to overtake pending events.
-    if (random.chance(0.3)) this.stream?.requestProgress();
+    if (random.chance(0.3)) this.requestProgress();
     for (let leftMs = random.around(STREAM_MS); leftMs > 0 && !until.aborted;) {
       const waitMs = random.around(STREAM_MS / 6);
       leftMs -= waitMs;
       await pause(waitMs, until);
       if (until.aborted) return;
-      if (random.chance(0.3)) this.stream?.requestProgress();
+      if (random.chance(0.3)) this.requestProgress();
       if (random.chance(0.1)) this.cancelOne();
     }
+  }
+
+  private requestProgress(): void {
+    if (!this.client.leftOut(progressRequest)) this.stream?.requestProgress();
   }
 
   private cancelOne(): void {
@@ -86,13 +92,26 @@ class RandomWatcher extends Watcher {
   private createNext(): void {
     if (this.toCreate === 0) return;
     this.toCreate -= 1;
-    const { random } = this;
-    const isResumed = this.lastEvent !== undefined && random.chance(0.15);
-    const request = isResumed
-      ? { ...this.lastEvent!.request, revision: this.lastEvent!.rev + 1 }
-      : this.randomRequest();
+    let init = this.nextRequest();
+    // If no watch is left, the store counts as one without watches.
+    for (
+      let draws = 1;
+      draws < DRAWS_MAX && this.client.leftOut({ f: 'watch', value: init });
+      draws++
+    )
+      init = this.nextRequest();
+    const { fragment, ...request } = init;
     this.watches.push({ log: this.newLog(request) });
-    this.create({ ...request, fragment: random.chance(0.2) });
+    this.create({ ...request, ...(fragment && { fragment }) });
+  }
+
+  private nextRequest(): WatchInit {
+    const { random, lastEvent } = this;
+    const request =
+      lastEvent !== undefined && random.chance(0.15)
+        ? { ...lastEvent.request, revision: lastEvent.rev + 1 }
+        : this.randomRequest();
+    return { ...request, fragment: random.chance(0.2) };
   }
 
   private randomRequest(): WatchRequest {

@@ -9,6 +9,7 @@ import {
   watchMark,
   type StepMark,
 } from '../../../stage';
+import { progressIntervalMsOf } from '../../../cluster/targets/progressInterval';
 import { oneMemberAndClients, type Situation } from '../../harness/situation';
 import { Listener, wholeKeyspace } from './listener';
 
@@ -37,9 +38,7 @@ const periodicProgress: Situation = {
     await listener.receives('created', 3);
     const progressOf = (id: number): number => listener.of('progress', id).length;
     if (!(await listener.receives('progress', 1, 1))) {
-      // The notification interval is known only for an etcd that this run started.
-      const isIntervalKnown = stage.cluster.description.target === 'etcd';
-      if (isIntervalKnown)
+      if (progressIntervalMsOf(stage.cluster) === 1_000)
         return violation('no notification', 'one each second', { step: watchMark(1) });
       throw new Unsupported('the store sent no periodic progress notification while it was idle');
     }

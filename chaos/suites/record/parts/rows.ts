@@ -43,16 +43,12 @@ function responsesIn({ calls, prefix }: NonNullable<Outcome['wire']>): Seen {
 /** Returns the rows without which these would get another result or note; undefined for all. */
 function neededFor(ids: readonly string[], isKubernetes: boolean): readonly string[] | undefined {
   const all = rowsOf(isKubernetes ? 'kubernetes' : 'etcd');
-  const rows = new Set(all.filter(({ what }) => ids.includes(what)));
-  for (const { basis } of rows) for (const one of all) if (one.title === basis) rows.add(one);
-  return [...rows].some(({ isSummary }) => isSummary)
-    ? undefined
-    : [...rows].map(({ what }) => what);
+  return all.some(({ what, isSummary }) => isSummary && ids.includes(what)) ? undefined : ids;
 }
 
 export const rowsPart: Part = {
-  // Older records have a part `rows`, in which the rows sent other requests.
-  name: 'table',
+  // Older records have a part `rows` or `table`, in which the rows sent other requests.
+  name: 'conformance table',
   isEssential: true,
   isAlone: true,
   record: async (recording, { table, only, isKubernetes }) => {
@@ -68,10 +64,7 @@ export const rowsPart: Part = {
     recording.failure = validated.table.stopReason;
     recording.isInconclusive = recording.failure !== undefined;
     for (const [{ what: subject, title }, outcome] of validated.outcomes) {
-      const { incident, wrongRow, wire, ownHow: how = outcome.how ?? '' } = outcome;
-      // The table hides a row that builds on a wrong one, but a new defect must not hide there.
-      const failure = outcome.isLate ? 'noResponse' : 'wrong';
-      const result = wrongRow ? failure : outcome.result;
+      const { incident, result, wire, how = '' } = outcome;
       if (incident) recording.incidents.push({ ...incident, subject });
       if (result === 'notTested') {
         recording.skipped.push(how);
@@ -83,8 +76,7 @@ export const rowsPart: Part = {
         : { result, ...note, ...(wire && responsesIn(wire)) };
       const errors =
         wire?.calls.flatMap(({ error }) => (error ? withoutNumbers(error.error) : [])) ?? [];
-      const basis = wrongRow?.what === subject ? undefined : wrongRow?.what;
-      recording.add({ kind: 'row', subject, seen, row: { title, basis, errors } });
+      recording.add({ kind: 'row', subject, seen, row: { title, errors } });
     }
   },
 };

@@ -40,7 +40,7 @@ export const call = (subject: string, seen: Seen, more: Partial<Fact> = {}): Fac
 export const row = (seen: Seen, errors: string[] = []): Fact =>
   call('put and get', seen, {
     kind: 'row',
-    row: { title: 'put and get', basis: undefined, errors },
+    row: { title: 'put and get', errors },
   });
 export const always =
   (...facts: Fact[]): Behaviour =>

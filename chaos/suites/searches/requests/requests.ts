@@ -48,8 +48,8 @@ export interface RequestsOptions {
   readonly patienceMs?: number;
   /** The time for shrinking one failure, whose runs are limited in any case. Default a minute. */
   readonly shrinkMs?: number;
-  /** The requests that the conformance table has found wrong. Default none. */
-  readonly leads?: readonly Sequence[];
+  /** The requests of wrong rows of the conformance table, by their titles. Default none. */
+  readonly leads?: ReadonlyMap<string, Sequence>;
   /** The options that the drawn sequences leave out. Default none. */
   readonly flaws?: readonly string[];
   /** Makes the search breadth first, and runs its parts side by side. Default: in turn. */
@@ -90,7 +90,10 @@ const parts = [
 export function checkRequests(
   options: RequestsOptions & { readonly target: TargetChoice },
 ): Promise<readonly CheckResult[]> {
-  const { target, signal } = options;
+  const { leads, signal } = options;
+  // A lead must reach the store.
+  const flaws = options.target.flaws?.filter(({ row }) => !leads?.has(row)) ?? [];
+  const target = { ...options.target, flaws };
   return checkRequestsOn(
     (directory, cluster) => makeTarget(target, directory, cluster, signal),
     options,
@@ -129,7 +132,7 @@ export async function checkRequestsOn(
 }
 
 function partsOf(
-  { amount, comparesOnly, seed, leads = [], flaws = [], turn }: RequestsOptions,
+  { amount, comparesOnly, seed, leads, flaws = [], turn }: RequestsOptions,
   { features, isLive }: Pick<Scope, 'features' | 'isLive'>,
 ): readonly Part[] {
   const sizes = [...features.keys()];
@@ -145,7 +148,7 @@ function partsOf(
       check,
       members,
       fixed: [
-        ...(check === responsesCheck ? leads : []),
+        ...((check === responsesCheck && leads?.values()) || []),
         ...savedSequences(check),
         ...(check === rawCallsCheck ? edgeCaseCalls() : []),
       ],
@@ -226,7 +229,7 @@ async function searchRequests(
       !hangsWithoutFaults(search) &&
       search.unrepeated.size < UNREPEATED_MAX &&
       // The differences that the table has found must not use up the list.
-      search.triage.register.defects.length < findingsMax + (leads?.length ?? 0),
+      search.triage.register.defects.length < findingsMax + (leads?.size ?? 0),
     ...(turn && !scope.isLive && { hasRoom }),
     turn,
     sizes: [...scope.features.keys()],

@@ -1,18 +1,15 @@
-/** Builds rows from requests for an empty store. The model computes the expected responses. */
+/** Builds rows from requests for an empty store. The audit compares the responses with the model. */
 import { NaiveModel, OracleRejection } from '../../../../models/oracle/naiveModel';
-import { FROM_KEY } from '../../../../src/etcd/client';
+import { shortened } from '../../../../src/base/helpers/words';
 import {
   mapFields,
   op,
-  type EtcdOutput,
-  type OutputOf,
   type RangeInput,
   type RequestOf,
   type TxnOperation,
 } from '../../../../src/history';
-import { assertEqual } from '../assertions';
+import { assertThat, ifSupported } from '../assertions';
 import type { RowDefinition } from '../rowDefinition';
-import type { RowContext } from '../rowContext';
 
 type Request = TxnOperation | RequestOf<'compact'>;
 
@@ -20,6 +17,7 @@ type Request = TxnOperation | RequestOf<'compact'>;
 const END = '~';
 /** Other clients cannot reach a revision this far ahead during a row. */
 export const FAR_AHEAD = 1_000_000;
+const TEXT_LENGTH_MAX = 120;
 
 export const readAll = (options?: RangeInput): Request => op.range('', { end: END, ...options });
 
@@ -40,66 +38,51 @@ export function againstModel(setup: string, ...requests: readonly Request[]): Ro
       revisions.push(await ctx.write(pair));
       steps.push(op.put(name!, value!));
     }
-    const end = (name: string): string =>
-      ({ [FROM_KEY]: name, [END]: ctx.all.end })[name] ?? ctx.key + name;
+    const end = (name: string): string => (name === END ? ctx.all.end : ctx.key + name);
     const revision = (at: number): number => revisions[at] ?? revisions.at(-1)! + FAR_AHEAD;
     for (const planned of requests) {
-      const request = mapFields(planned, { key, end });
-      const expected = model.apply(request);
+      const named = mapFields(planned, { key, end });
+      const expected = model.apply(named);
+      const request = mapFields(named, { revision });
       // In a plan, an empty key is invalid.
       steps.push(mapFields(planned, { key: (name) => name || '0' }));
       ctx.plan = steps;
-      const pending = ctx.client.send(mapFields(request, { revision }), ctx.options);
-      const view = (output: OutputOf | EtcdOutput): string => viewOf(ctx, request, output);
-      if (expected instanceof OracleRejection)
-        await ctx.rejects(expected.message.replace('etcdserver: ', ''), pending);
-      else assertEqual(view((await ctx.served(pending)).value), view(expected));
+      if (expected instanceof OracleRejection) {
+        const error = expected.message.replace('etcdserver: ', '');
+        await ctx.rejects(error, ctx.client.send(request, ctx.options));
+      } else await ctx.ask(request);
     }
     if (requests.every(({ f }) => f === 'range')) return;
-    const contents = await ctx.contentsOf(...[...names].sort());
-    assertEqual(contents, ctx.formatKvs(model.current), 'the keys afterwards');
+    const texts = [await ctx.contentsOf(...[...names].sort()), ctx.formatKvs(model.current)];
+    const [got, wanted] = texts.map((text) => shortened(text, TEXT_LENGTH_MAX) || 'nothing');
+    assertThat(texts[0] === texts[1], `the keys afterwards: got ${got}; expected ${wanted}`);
   };
 }
 
-/** Prints only the fields that a request asks for, so that one defect fails few rows. */
-function viewOf(
-  ctx: RowContext,
-  { f, value }: Request,
-  output: OutputOf | EtcdOutput = {},
-): string {
-  const {
-    kvs = [],
-    more,
-    count,
-    prevKv,
-    prevKvs = [],
-    deleted,
-    succeeded,
-    results = [],
-  } = output as Partial<OutputOf<'range'> & OutputOf<'put'> & OutputOf<'delete'> & OutputOf<'txn'>>;
-  switch (f) {
-    case 'range':
-      if (value.countOnly) return `${kvs.length} keys, count ${count}`;
-      // An open range also counts the keys of other rows.
-      if (!value.limit || !value.end || value.end === FROM_KEY || value.sortOrder)
-        return ctx.formatKvs(kvs);
-      return `${ctx.formatKvs(kvs)}, more ${more}, count ${count}`;
-    case 'put':
-      return value.prevKv && prevKv ? ctx.formatKvs([prevKv]) : '';
-    case 'delete':
-      return value.prevKv ? ctx.formatKvs(prevKvs) : `${deleted} deleted`;
-    case 'txn': {
-      const isUnconditional = value.compare.length === 0 && value.success.length > 0;
-      const branch = succeeded || isUnconditional ? value.success : value.failure;
-      const reads = branch.flatMap((one, i) =>
-        one.f === 'range' ? viewOf(ctx, one, results[i]) || 'no keys' : [],
+/** Sends a range with each of its options in another form. It leaves out those that fail anyway. */
+export function withEachOption(
+  formOf: (range: RequestOf<'range'>) => RequestOf<'txn' | 'rangeStream'>,
+): RowDefinition['run'] {
+  return async (ctx) => {
+    const revision = await ctx.write('b=2 a=3', await ctx.anyLease());
+    await ctx.write('c=1 b=4');
+    const options: Required<Omit<RangeInput, 'end' | 'serializable' | 'sortTarget'>> = {
+      limit: 2,
+      revision,
+      keysOnly: true,
+      countOnly: true,
+      sortOrder: 'descend',
+      minModRevision: revision + 1,
+      maxModRevision: revision,
+      minCreateRevision: revision,
+      maxCreateRevision: revision,
+    };
+    const ask = (option?: RangeInput) =>
+      ctx.ask(formOf(op.range(ctx.key, { end: ctx.all.end, ...option })));
+    await ask();
+    for (const [name, value] of Object.entries(options))
+      await ifSupported(
+        ask({ [name]: value, ...(name === 'sortOrder' && { sortTarget: 'value' }) }),
       );
-      // Without a comparison, only the row of an empty transaction is about `succeeded`.
-      if (isUnconditional) return reads.join(', ');
-      const tests = value.compare.map(({ target, result }) => ` for ${target} ${result}`);
-      return [`succeeded ${succeeded}${tests.join()}`, ...reads].join(', ');
-    }
-    case 'compact':
-      return '';
-  }
+  };
 }

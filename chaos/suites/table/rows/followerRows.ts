@@ -29,7 +29,6 @@ export const followerRows = allWith(
     },
     'a follower accepts writes': {
       source: 'guarantees: linearizability',
-      basis: 'a follower reads the latest write',
       run: atEachFollower(async (leader, follower) => {
         await leader.write('a=1');
         follower.isSettingUp = false;

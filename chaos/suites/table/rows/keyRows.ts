@@ -9,12 +9,11 @@ import { pause } from '../../../time/wait';
 import { ifSupported } from '../assertions';
 import { allWith, compacting, type RowDefinition, type RowDefinitions } from '../rowDefinition';
 import type { RowContext } from '../rowContext';
-import { QUIET_MS, watching } from '../watcher';
-import { FROM_PAST } from './watchRows';
+import { MANY_WATCHES, QUIET_MS, watching } from '../watcher';
 
 export const ORDINARY = 'keys with ordinary names';
 /** For a row that fails only for the mismatches that ordinary requests do not have. */
-export const controlled = { control: ORDINARY, basis: ORDINARY } as const;
+export const controlled = { control: ORDINARY } as const;
 
 const NAMESPACE = /^[a-z\d-]+$/;
 /** The first is deleted. It sorts between the others, so that it changes their pages. */
@@ -101,7 +100,7 @@ function among(names: readonly string[], age?: typeof compactAfter): RowDefiniti
     }
     revision = (await age?.(ctx, keys)) ?? revision;
     const watched = hasWatches ? ['', ...leaves, ...folders.map((name) => `${name}/`)] : [];
-    for (const name of watched) await watcher.createAfter(revision, name);
+    for (const name of watched) await ifSupported(watcher.createAfter(revision, name));
 
     await ctx.remove(keys[0]!);
     await read(keys, revision);
@@ -113,8 +112,7 @@ function among(names: readonly string[], age?: typeof compactAfter): RowDefiniti
     // The folder of this missing key has all the others.
     await read(['0', keys[1]!], revision);
     // A store may match the keys of past events in another way than those of live ones.
-    for (const name of watched) await watcher.createAfter(revision, name);
-    await watcher.complete();
+    for (const name of watched) await watcher.replayAfter(revision, name);
   });
 }
 
@@ -128,7 +126,7 @@ function rowsFor(
     ...sets,
   }).map(([title, names]) => [title, { source, isAboutKeys: true, run: among(names) }] as const);
   return {
-    [ORDINARY]: { source, basis: FROM_PAST, isAboutKeys: true, run: among(ordinaryNames) },
+    [ORDINARY]: { source, tests: [MANY_WATCHES], isAboutKeys: true, run: among(ordinaryNames) },
     ...allWith(controlled, {
       ...Object.fromEntries(awkward),
       'keys that are older than the last compaction': {

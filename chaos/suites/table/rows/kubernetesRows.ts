@@ -70,7 +70,6 @@ export const objectRows: RowDefinitions = {
   },
   'create: a lease has at least the requested TTL': {
     source: 'apiserver: etcd3/lease_manager.go',
-    basis: EXPIRY,
     category: 'locks',
     run: grantsFullTtl,
   },
@@ -104,19 +103,16 @@ export const objectRows: RowDefinitions = {
   },
   'update: a deleted object is not found': {
     source: 'RunTestGuaranteedUpdateWithSuggestionAndConflict',
-    basis: 'update: a conflict returns the current object',
     run: afterDeletion((key, mod) => update(key, mod, '2')),
   },
   'update: a TTL makes the object expire': {
     source: 'RunTestGuaranteedUpdateWithTTL',
-    basis: EXPIRY,
     category: 'locks',
     isSlow: true,
     run: expiring('a=0'),
   },
   'update: a new lease replaces the old one': {
     source: 'apiserver: etcd3/lease_manager.go',
-    basis: EXPIRY,
     category: 'locks',
     isSlow: true,
     run: async (ctx) => {
@@ -140,7 +136,6 @@ export const objectRows: RowDefinitions = {
   },
   'delete: a deleted object is not found': {
     source: 'RunTestDeleteWithSuggestionOfDeletedObject',
-    basis: 'delete: a conflict returns the current object',
     run: afterDeletion(remove),
   },
 };
@@ -160,7 +155,6 @@ export const listRows: RowDefinitions = {
   },
   'the next page is read at the revision of the first': {
     source: 'RunTestListContinuation',
-    basis: 'a page has the count of all objects',
     run: async (ctx) => {
       const revision = await ctx.write('a=1 b=1 c=1 d=1');
       await ctx.write('b=2 bb=2 e=2');
@@ -175,12 +169,10 @@ export const listRows: RowDefinitions = {
   },
   'a past revision': {
     source: 'RunTestListResourceVersionMatch',
-    basis: 'get: a past revision',
     run: againstModel('a=1 b=2 a=9 c=3', readAll({ revision: 3 })),
   },
   'a future revision is rejected': {
     source: 'RunTestList',
-    basis: 'a past revision',
     run: async (ctx) => {
       const revision = (await ctx.write('a=1')) + FAR_AHEAD;
       return ctx.rejects(FUTURE_ERROR, ctx.client.range({ ...ctx.all, revision }, ctx.options));
@@ -239,7 +231,6 @@ export const compactionRows: RowDefinitions = {
   'a compacted list is rejected or still right, and current objects stay': {
     ...compacting,
     source: 'RunTestListInconsistentContinuation',
-    basis: 'a past revision',
     run: async (ctx) => {
       const outcome = await compactedList(ctx);
       if (outcome.type === 'ok') assertEqual(ctx.formatKvs(outcome.value.kvs), 'a=1 b=1');

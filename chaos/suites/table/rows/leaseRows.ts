@@ -4,7 +4,7 @@ import { op, type OutputOf } from '../../../../src/history';
 import { MachineBusy } from '../../../time/clock';
 import { pause, pollUntil } from '../../../time/wait';
 import { assertEqual, assertThat, ifSupported, Untestable } from '../assertions';
-import { allWith, type RowDefinitions } from '../rowDefinition';
+import type { RowDefinitions } from '../rowDefinition';
 import { LONG_SECONDS, type Grant, type RowContext } from '../rowContext';
 
 /** How long a key may outlast its TTL. */
@@ -60,15 +60,10 @@ export async function grantsFullTtl(ctx: RowContext): Promise<void> {
   }
 }
 
-const CHOSEN_ID = 'grant with a client-chosen id';
-const SHOWN = 'a key shows its lease';
-const REVOKED = 'the keys of a revoked lease are gone';
-const EXPIRES = 'an unrenewed lease expires and deletes its keys';
-const TIME_TO_LIVE = 'time to live, with the keys';
-
 const grantRows: RowDefinitions = {
-  [CHOSEN_ID]: {
+  'grant with a client-chosen id': {
     source: 'LeaseGrantRequest.ID',
+    tests: ['leaseGrant with an id'],
     run: async (ctx) => {
       ctx.isSettingUp = false;
       assertThat((await ctx.grant()).lease === ctx.leaseId, 'the lease gets another id');
@@ -78,12 +73,17 @@ const grantRows: RowDefinitions = {
   },
   'grant with an id that the store chooses': {
     source: 'LeaseGrantResponse.ID',
-    basis: CHOSEN_ID,
     needs: 'ownStore',
     run: async (ctx) => {
       const grant = { f: 'leaseGrant', value: { ttlSeconds: LONG_SECONDS } } as const;
+      // The store's ids must also differ from those of its clients.
+      ctx.use('leaseGrant with an id');
+      const taken = await ifSupported(ctx.grant());
       const ids = [(await ctx.send(grant)).lease, (await ctx.send(grant)).lease];
-      assertThat(new Set([...ids, '0']).size === 3, `two grants got the ids ${ids.join(' and ')}`);
+      assertThat(
+        new Set([...ids, '0', taken?.lease]).size === 4,
+        `two grants got the ids ${ids.join(' and ')}`,
+      );
       for (const lease of ids) await ctx.write('a=1', { lease });
     },
   },
@@ -93,7 +93,6 @@ const grantRows: RowDefinitions = {
   },
   'a duplicate id is rejected': {
     source: 'ErrLeaseExist',
-    basis: CHOSEN_ID,
     run: async (ctx) => {
       await ctx.grant();
       const grant = { ttlSeconds: LONG_SECONDS, lease: ctx.leaseId };
@@ -102,7 +101,7 @@ const grantRows: RowDefinitions = {
   },
   'lease list': {
     source: 'Lease.LeaseLeases',
-    basis: REVOKED,
+    tests: ['leaseLeases'],
     needs: 'ownStore',
     run: async (ctx) => {
       const ids = [(await ctx.grant()).lease, (await ctx.grant()).lease];
@@ -117,74 +116,72 @@ const grantRows: RowDefinitions = {
   },
 };
 
-const keyRows = allWith(
-  { basis: SHOWN },
-  {
-    'a keys-only read shows the lease': {
-      source: 'KeyValue.lease',
-      run: async (ctx) => {
-        const { lease } = await leaseWithKey(ctx);
-        ctx.plan = [op.put('a', '1', { lease: '1' }), op.range('a', { keysOnly: true })];
-        const [kv] = await ctx.read({ key: `${ctx.key}a`, keysOnly: true });
-        assertThat(
-          kv?.lease === lease,
-          'omits the lease, as etcd 3.7 does (etcd-io/etcd#22209); etcd 3.6 returns it',
-        );
-      },
-    },
-    'a put with an unknown lease is rejected': {
-      source: 'ErrLeaseNotFound',
-      run: async (ctx) => {
-        const put = op.put(ctx.key, '1', { lease: ctx.leaseId });
-        await ctx.rejects(NOT_FOUND, ctx.client.send(put, ctx.options));
-        assertThat(!(await ctx.get()), 'the rejected put takes effect');
-      },
-    },
-    [REVOKED]: {
-      source: 'Lease.LeaseRevoke',
-      run: async (ctx) => {
-        await leaseWithKey(ctx, LONG_SECONDS / 2);
-        const { lease } = await ctx.grant();
-        await ctx.write('b=1 c=1', { lease });
-        await revoke(ctx, lease);
-        assertEqual(await ctx.contentsOf('a', 'b', 'c'), 'a=1');
-      },
-    },
-    'revoking an unknown lease is rejected': {
-      source: 'ErrLeaseNotFound',
-      basis: REVOKED,
-      run: async (ctx) => {
-        const { lease } = await ctx.grant();
-        await revoke(ctx, lease);
-        await ctx.rejects(NOT_FOUND, ctx.client.leaseRevoke(lease, ctx.options));
-      },
-    },
-    'a put without a lease detaches the key': {
-      source: 'PutRequest.lease',
-      run: async (ctx) => {
-        const { lease } = await leaseWithKey(ctx);
-        await ctx.write('a=2');
-        assertThat(!(await ctx.get('a'))?.lease, 'the key still shows the lease');
-        await revoke(ctx, lease);
-        assertEqual(await ctx.contentsOf('a'), 'a=2');
-      },
-    },
-    'put: ignore_lease keeps the lease': {
-      source: 'PutRequest.ignore_lease',
-      run: async (ctx) => {
-        const { lease } = await leaseWithKey(ctx);
-        await ctx.send(op.put(`${ctx.key}a`, '2', { ignoreLease: true }));
-        assertThat((await ctx.get('a'))?.lease === lease, 'the key loses its lease');
-        assertEqual(await ctx.contentsOf('a'), 'a=2');
-      },
+const keyRows: RowDefinitions = {
+  'a keys-only read shows the lease': {
+    source: 'KeyValue.lease',
+    fields: ['keys-only-lease'],
+    run: async (ctx) => {
+      await leaseWithKey(ctx);
+      ctx.plan = [op.put('a', '1', { lease: '1' }), op.range('a', { keysOnly: true })];
+      await ctx.ask(op.range(`${ctx.key}a`, { keysOnly: true }));
     },
   },
-);
+  'a put with an unknown lease is rejected': {
+    source: 'ErrLeaseNotFound',
+    run: async (ctx) => {
+      const put = op.put(ctx.key, '1', { lease: ctx.leaseId });
+      await ctx.rejects(NOT_FOUND, ctx.client.send(put, ctx.options));
+      assertThat(!(await ctx.get()), 'the rejected put takes effect');
+    },
+  },
+  'the keys of a revoked lease are gone': {
+    source: 'Lease.LeaseRevoke',
+    tests: ['leaseRevoke'],
+    category: 'locks',
+    run: async (ctx) => {
+      await leaseWithKey(ctx, LONG_SECONDS / 2);
+      const { lease } = await ctx.grant();
+      await ctx.write('b=1 c=1', { lease });
+      await revoke(ctx, lease);
+      assertEqual(await ctx.contentsOf('a', 'b', 'c'), 'a=1');
+    },
+  },
+  'revoking an unknown lease is rejected': {
+    source: 'ErrLeaseNotFound',
+    run: async (ctx) => {
+      const { lease } = await ctx.grant();
+      await revoke(ctx, lease);
+      await ctx.rejects(NOT_FOUND, ctx.client.leaseRevoke(lease, ctx.options));
+    },
+  },
+  'a put without a lease detaches the key': {
+    source: 'PutRequest.lease',
+    category: 'locks',
+    fields: ['lease'],
+    run: async (ctx) => {
+      const { lease } = await leaseWithKey(ctx);
+      await ctx.write('a=2');
+      await ctx.get('a');
+      await revoke(ctx, lease);
+      assertEqual(await ctx.contentsOf('a'), 'a=2');
+    },
+  },
+  'put: ignore_lease keeps the lease': {
+    source: 'PutRequest.ignore_lease',
+    fields: ['lease'],
+    tests: ['put with ignoreLease'],
+    run: async (ctx) => {
+      await leaseWithKey(ctx);
+      await ctx.send(op.put(`${ctx.key}a`, '2', { ignoreLease: true }));
+      await ctx.ask(op.range(`${ctx.key}a`));
+    },
+  },
+};
 
 const timeRows: RowDefinitions = {
-  [TIME_TO_LIVE]: {
+  'time to live, with the keys': {
     source: 'Lease.LeaseTimeToLive',
-    basis: SHOWN,
+    tests: ['leaseTimeToLive', 'Lease.LeaseTimeToLive'],
     run: async (ctx) => {
       for (const name of ['a', 'b']) {
         const { lease, ttlSeconds } = await ctx.grant();
@@ -202,7 +199,7 @@ const timeRows: RowDefinitions = {
   },
   'time to live: the remaining time falls, and is -1 after a revocation': {
     source: 'LeaseTimeToLiveResponse.TTL',
-    basis: TIME_TO_LIVE,
+    tests: ['leaseTimeToLive'],
     isSlow: true,
     run: async (ctx) => {
       const { lease, ttlSeconds: granted, sentMs } = await ctx.grant(LONG_SECONDS / 2);
@@ -221,15 +218,17 @@ const timeRows: RowDefinitions = {
       assertEqual((await timeToLive(ctx, lease)).ttlSeconds, -1, 'the TTL of a revoked lease');
     },
   },
-  [EXPIRES]: {
+  'an unrenewed lease expires and deletes its keys': {
     source: 'Lease.LeaseGrant',
-    basis: SHOWN,
+    tests: ['short lease'],
+    category: 'locks',
     isSlow: true,
     run: async (ctx) => expiresInTime(ctx, 'a', await leaseWithKey(ctx, ctx.shortSeconds)),
   },
   'a renewal restores the full TTL': {
     source: 'Lease.LeaseKeepAlive',
-    basis: EXPIRES,
+    tests: ['leaseKeepAlive'],
+    category: 'locks',
     isSlow: true,
     run: async (ctx) => {
       const grant = await leaseWithKey(ctx, 2 * ctx.shortSeconds);
@@ -275,13 +274,19 @@ const timeRows: RowDefinitions = {
 
 export const leaseRows: RowDefinitions = {
   ...grantRows,
-  [SHOWN]: {
+  'a key shows its lease': {
     source: 'KeyValue.lease',
+    tests: ['put with lease'],
+    fields: ['lease'],
+    category: 'locks',
     run: async (ctx) => {
-      for (const ttlSeconds of [LONG_SECONDS, LONG_SECONDS / 2]) {
-        const { lease } = await leaseWithKey(ctx, ttlSeconds);
-        assertThat((await ctx.get('a'))?.lease === lease, 'it lacks the lease of its last write');
-      }
+      await leaseWithKey(ctx);
+      await ctx.get('a');
+      const { lease } = await leaseWithKey(ctx, LONG_SECONDS / 2);
+      if ((await ctx.get('a'))?.lease === lease) return;
+      // A revocation tells a missing field from a lease that has no effect.
+      await ifSupported(revoke(ctx, lease));
+      assertThat(!(await ctx.get('a')), 'it lacks the lease of its last write, and outlasts it');
     },
   },
   ...keyRows,

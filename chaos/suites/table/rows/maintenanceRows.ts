@@ -11,12 +11,9 @@ import { op } from '../../../../src/history';
 import { allAlarms, disarm } from '../../../plans/execute/sender';
 import { pollUntil } from '../../../time/wait';
 import { assertEqual, assertThat, ifSupported } from '../assertions';
-import { COMPACT } from './kvRows';
 import { compacting, type RowDefinition, type RowDefinitions } from '../rowDefinition';
 import { TIMEOUT_MS, type RowContext } from '../rowContext';
 
-const HASH = 'hash of all keys at a revision';
-const LEADER = 'status includes the leader';
 const garbage = { count: 8, bytes: 400_000 };
 /** `explore` reports etcd's missing headers here. A row that etcd fails would hide all others. */
 const headerlessInEtcd = ['Maintenance.Alarm', 'Maintenance.Defragment', 'Maintenance.Snapshot'];
@@ -93,8 +90,9 @@ export const maintenanceRows: RowDefinitions = {
       assertThat(dbSize > 0n, 'reports a size of 0 bytes');
     },
   },
-  [LEADER]: {
+  'status includes the leader': {
     source: 'StatusResponse.leader',
+    tests: ['Maintenance.Status'],
     run: async (ctx) => {
       const { leader, raftTerm } = await statusOf(ctx);
       assertThat(leader !== 0n && raftTerm > 0n, 'reports no leader, or no term');
@@ -107,7 +105,6 @@ export const maintenanceRows: RowDefinitions = {
   },
   'status: the Raft indexes follow the writes': {
     source: 'StatusResponse.raftIndex',
-    basis: LEADER,
     run: async (ctx) => {
       for (const field of ['raftIndex', 'raftAppliedIndex'] as const)
         await changesWithWrite(field, async () => (await statusOf(ctx))[field])(ctx);
@@ -119,7 +116,7 @@ export const maintenanceRows: RowDefinitions = {
     mayDestroy: 'all access',
     run: alarmsWork,
   },
-  [HASH]: {
+  'hash of all keys at a revision': {
     source: 'HashKVResponse.hash',
     needs: 'hash',
     run: async (ctx) => {
@@ -135,7 +132,6 @@ export const maintenanceRows: RowDefinitions = {
   'hash of all keys: the compacted revision': {
     ...compacting,
     source: 'HashKVResponse.compact_revision',
-    basis: COMPACT,
     run: async (ctx) => {
       await hashAt(ctx, 0);
       const revision = await ctx.write('a=1');

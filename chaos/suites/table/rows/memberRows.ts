@@ -10,7 +10,6 @@ const unusedUrls = (port: number): string[] =>
   [port, port + 1].map((at) => `http://127.0.0.1:${at}`);
 const UNKNOWN_ID = 7_777_777n;
 const ADD_TRIES = 8;
-const LEARNER = 'add, list and remove a learner';
 
 function sorted(members: readonly Member[]): { readonly members: readonly Member[] } {
   const all = members.map((one) => ({ ...one, peerURLs: one.peerURLs.toSorted() }));
@@ -69,6 +68,7 @@ async function withLearner(
 export const memberRows: RowDefinitions = {
   'member list': {
     source: 'Cluster.MemberList',
+    tests: ['Cluster.MemberList'],
     run: async (ctx) => {
       const members = await listOf(ctx, false);
       const hasIds = members.length > 0 && members.every(({ ID }) => ID !== 0n);
@@ -80,7 +80,6 @@ export const memberRows: RowDefinitions = {
   },
   'linearizable member list': {
     source: 'MemberListRequest.linearizable',
-    basis: 'member list',
     run: async (ctx) => {
       const ids = (await listOf(ctx)).map(({ ID }) => ID);
       const others = (await listOf(ctx, false)).map(({ ID }) => ID);
@@ -93,16 +92,15 @@ export const memberRows: RowDefinitions = {
   ...allWith(
     { needs: 'ownStore', mayDestroy: 'the members' },
     {
-      [LEARNER]: {
+      'add, list and remove a learner': {
         source: 'Cluster.MemberRemove',
-        basis: 'member list',
+        tests: ['Cluster.MemberAdd'],
         run: async (ctx) => {
           for (const port of [1, 3]) await withLearner(ctx, unusedUrls(port));
         },
       },
       'update the peer URLs of a member': {
         source: 'Cluster.MemberUpdate',
-        basis: LEARNER,
         run: async (ctx) => {
           const { ID, peerURLs: own } = (await listOf(ctx))[0] ?? { ID: 0n, peerURLs: [] };
           const updateTo = async (peerURLs: string[]): Promise<void> => {

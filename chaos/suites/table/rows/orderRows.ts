@@ -42,23 +42,20 @@ export const orderRows = allWith(
         // The writers keep step with each other, so their deletions have hardly met a put yet.
         for (const name of writers)
           await Promise.all([ctx.remove(name), ctx.write(`after-${name}=1`)]);
-        await watcher.createAfter(revision);
-        await watcher.complete();
+        await watcher.replayAfter(revision);
       }),
     },
     'a watch that starts during writes gets each event once': {
       source: 'guarantees: watch APIs',
-      basis: 'events of concurrent writes are in the order of revisions',
       run: watching(async (ctx, watcher) => {
         const revision = await ctx.write('first=1');
         const startWatches = async (): Promise<void> => {
           for (const name of writers) {
             await ctx.write(`own-${name}=1`);
-            await watcher.createAfter(revision);
+            await watcher.createAfter(revision, '', { revision: revision + 1 });
           }
         };
         await Promise.all([writeConcurrently(ctx), startWatches()]);
-        await watcher.complete();
       }),
     },
     'a watch goes on when another one on its stream is canceled': {
@@ -69,14 +66,12 @@ export const orderRows = allWith(
         await watcher.createAfter(revision);
         watcher.cancel(id);
         await ctx.write('a=1');
-        await watcher.createAfter(revision);
+        await watcher.replayAfter(revision);
         await ctx.write('a=2');
-        await watcher.complete();
       }),
     },
     'progress does not overtake events': {
       source: 'guarantees: watch APIs',
-      basis: 'progress on request',
       run: async (ctx) => {
         await ctx.requireProgress();
         const revision = await ctx.write('a=1');
@@ -84,9 +79,12 @@ export const orderRows = allWith(
         for (let round = 0; round < PROGRESS_ROUNDS; round++) {
           using watcher = new Watcher(ctx);
           await ctx.write('a=2');
-          await watcher.create({ revision, progressNotify: true });
+          await watcher.create({
+            revision,
+            progressNotify: ctx.mayUse('watch with progressNotify'),
+          });
           for (const name of writers) {
-            watcher.stream.requestProgress();
+            watcher.requestProgress();
             await ctx.write(`${name}=3`);
           }
           await watcher.complete();
@@ -99,7 +97,6 @@ export const orderRows = allWith(
     },
     'a get during a creation has the key if it has its revision': {
       source: 'ResponseHeader.revision',
-      basis: 'a list during writes has the keys of its revision',
       run: async (ctx) => {
         for (let round = 0; round < CREATION_ROUNDS; round++) {
           const written = new AbortController();

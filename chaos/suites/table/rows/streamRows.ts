@@ -3,14 +3,13 @@
  * after the code Unimplemented, so any other error of RangeStream fails its lists.
  */
 import type { RangeStreamResponse } from '../../../../src/api';
-import type { RangeInput } from '../../../../src/history';
+import { op, type RangeInput } from '../../../../src/history';
 import { COMPACTED } from '../../../plans/execute/expectedErrors';
-import { assertEqual, assertThat, RequestFailed } from '../assertions';
+import { assertThat, RequestFailed } from '../assertions';
 import { FAR_AHEAD } from './againstModel';
 import { allWith, compacting, type RowDefinition, type RowDefinitions } from '../rowDefinition';
 import { FUTURE_ERROR, type RowContext } from '../rowContext';
 
-const STREAM = 'RangeStream (optional)';
 const SOURCE = 'apiserver: etcd3/store.go';
 /** etcd puts ten objects into the first chunk. */
 const OBJECT_COUNT = 24;
@@ -38,21 +37,18 @@ function streaming(run: RowDefinition['run']): RowDefinition['run'] {
 }
 
 export const streamRows: RowDefinitions = {
-  [STREAM]: {
+  'RangeStream (optional)': {
     source: SOURCE,
+    tests: ['rangeStream'],
     isOptional: true,
     run: streaming(async (ctx) => {
       await ctx.served(stream(ctx));
       await ctx.write('a=1 b=2 c=3');
-      const { kvs, count, more } = (await ctx.served(stream(ctx, { limit: 2 }))).value;
-      assertEqual(
-        { page: ctx.formatKvs(kvs), more, count },
-        { page: 'a=1 b=2', more: true, count: 3 },
-      );
+      await ctx.ask({ ...op.range(ctx.key, { end: ctx.all.end, limit: 2 }), f: 'rangeStream' });
     }),
   },
   ...allWith(
-    { basis: STREAM, isOptional: true },
+    { isOptional: true },
     {
       'RangeStream: pages of many objects, at the revision of the first': {
         source: SOURCE,

@@ -1,11 +1,8 @@
 /** Rows of transactions: each kind of comparison, both branches, and nesting. */
-import { kvsOf, op, type Compare, type OutputOf, type TxnOperation } from '../../../../src/history';
-import { assertAlike, assertEqual, assertThat } from '../assertions';
-import { VERSIONS } from './kvRows';
-import { againstModel } from './againstModel';
-import type { RowDefinition, RowDefinitions } from '../rowDefinition';
-import type { RowContext } from '../rowContext';
-import { sameRanges } from './sameRanges';
+import { kvsOf, op, type Compare, type TxnOperation } from '../../../../src/history';
+import { assertEqual, assertThat } from '../assertions';
+import { againstModel, withEachOption } from './againstModel';
+import { keyFields, type RowDefinition, type RowDefinitions } from '../rowDefinition';
 
 const txn = (...success: readonly TxnOperation[]) => op.txn({ success });
 const create = (key: string, ...failure: readonly TxnOperation[]): TxnOperation =>
@@ -29,55 +26,54 @@ function comparing(
   );
 }
 
-async function sendInTxn<Request extends TxnOperation>(
-  ctx: RowContext,
-  request: Request,
-): Promise<Partial<OutputOf<Request['f']>>> {
-  return ((await ctx.send(txn(request))).results[0] ?? {}) as OutputOf<Request['f']>;
-}
-
 const inequalities = (['greater', 'less', 'notEqual'] as const).map((result) => ({ result }));
-const VALUE = 'compare: value';
-const SEVERAL = 'several writes have one revision';
 
 export const txnRows: RowDefinitions = {
   'compare: version': {
     source: 'Compare.version',
-    basis: VERSIONS,
+    tests: ['compare version'],
     run: comparing('version', [2, 1]),
   },
   'compare: create revision': {
     source: 'Compare.create_revision',
+    tests: ['compare create'],
     run: comparing('create', [2, 3]),
   },
-  'compare: mod revision': { source: 'Compare.mod_revision', run: comparing('mod', [3, 2, 4]) },
-  [VALUE]: { source: 'Compare.value', run: comparing('value', ['x', 'w', 'xx']) },
+  'compare: mod revision': {
+    source: 'Compare.mod_revision',
+    tests: ['compare mod'],
+    run: comparing('mod', [3, 2, 4]),
+  },
+  'compare: value': {
+    source: 'Compare.value',
+    tests: ['compare value'],
+    run: comparing('value', ['x', 'w', 'xx']),
+  },
   'compare: lease': {
     source: 'Compare.lease',
-    basis: 'a key shows its lease',
+    tests: ['compare lease'],
     run: async (ctx) => {
       const { lease } = await ctx.grant();
       await ctx.write('a=1', { lease });
       for (const [name, id] of Object.entries({ own: lease, none: '0' })) {
         const compare = [op.compare(`${ctx.key}a`, 'lease', id)];
-        await ctx.send(op.txn({ compare, success: [op.put(ctx.key + name, 'equal')] }));
+        await ctx.ask(op.txn({ compare, success: [op.put(ctx.key + name, 'equal')] }));
       }
-      assertEqual(await ctx.contentsOf('own', 'none'), 'own=equal', 'a leased key');
     },
   },
   'compare: greater, less, not equal': {
     source: 'Compare.result',
-    basis: 'compare: version',
+    tests: ['inequality'],
     run: comparing('version', [1, 2, 3], inequalities),
   },
   'compare: all keys of a range': {
     source: 'Compare.range_end',
-    basis: VALUE,
+    tests: ['compare many'],
     run: comparing('value', ['x', 'y'], [{ end: 'c' }, { end: 'd' }]),
   },
   'compare: all comparisons must hold': {
     source: 'TxnRequest.compare',
-    basis: VALUE,
+    tests: ['several comparisons'],
     run: guarding(
       ...['ab', 'ac', 'ca'].map((keys) => keys.split('').map((key) => valueIs(key, 'x'))),
     ),
@@ -88,73 +84,65 @@ export const txnRows: RowDefinitions = {
   },
   'else: the failure branch reads the current value': {
     source: 'TxnRequest.failure',
+    tests: ['failure branch'],
     run: againstModel('a=x', create('a', op.range('a'))),
   },
   'else: the failure branch makes all its writes': {
     source: 'TxnRequest.failure',
-    basis: 'else: the failure branch reads the current value',
+    tests: ['write in a failure branch'],
     run: againstModel('a=x b=x', create('a', op.put('c', '1'), op.delete('b'))),
   },
-  [SEVERAL]: {
+  'several writes have one revision': {
     source: 'KV.Txn',
-    run: async (ctx) => {
-      const request = txn(op.put(`${ctx.key}a`, '1'), op.put(`${ctx.key}b`, '1'));
-      const { revision } = await ctx.served(ctx.client.send(request, ctx.options));
-      assertEqual(await ctx.contentsOf('a', 'b'), 'a=1 b=1');
-      for (const name of ['a', 'b'])
-        assertThat(
-          (await ctx.get(name))?.mod === revision,
-          'a key lacks the revision of the response',
-        );
-    },
+    tests: ['several writes'],
+    fields: ['create', 'mod'],
+    run: againstModel('', txn(op.put('a', '1'), op.put('b', '1'))),
   },
   'a read sees the writes before it': {
     source: 'TxnRequest.success',
     run: againstModel('a=w', txn(op.range('a'), op.put('a', 'x'), op.range('a'))),
   },
-  'a range has all its options': { source: 'RequestOp.request_range', run: sameRanges(sendInTxn) },
+  'a range has all its options': {
+    source: 'RequestOp.request_range',
+    tests: ['range option in a txn'],
+    run: withEachOption(txn),
+  },
   'a put returns the previous value': {
     source: 'PutRequest.prev_kv',
-    basis: 'put: the previous value',
+    fields: keyFields,
+    tests: ['put with prevKv'],
     run: async (ctx) => {
       await ctx.write('a=1 a=2', await ctx.anyLease());
       await ctx.write('b=1');
-      for (const name of ['a', 'b']) {
-        const before = await ctx.get(name);
-        const { prevKv } = await sendInTxn(ctx, op.put(ctx.key + name, '3', { prevKv: true }));
-        assertAlike(prevKv, before, 'it differs from an earlier read');
-      }
+      for (const name of ['a', 'b'])
+        await ctx.ask(txn(op.put(ctx.key + name, '3', { prevKv: true })));
     },
   },
   'a put can keep the value': {
     source: 'PutRequest.ignore_value',
-    basis: 'put: ignore_value keeps the value',
+    tests: ['put with ignoreValue'],
     run: againstModel('a=1', txn(op.put('a', '', { ignoreValue: true }))),
   },
   'a put can set and keep a lease': {
     source: 'PutRequest.ignore_lease',
-    basis: 'put: ignore_lease keeps the lease',
+    fields: ['lease'],
     run: async (ctx) => {
       const { lease } = await ctx.grant();
       for (const option of [{ lease }, { ignoreLease: true }]) {
-        await sendInTxn(ctx, op.put(ctx.key, '1', option));
-        assertThat(
-          (await ctx.get())?.lease === lease,
-          `a put with ${Object.keys(option)[0]} leaves no lease`,
-        );
+        await ctx.ask(txn(op.put(ctx.key, '1', option)));
+        await ctx.get();
       }
     },
   },
   'a delete returns its count and the previous values': {
     source: 'DeleteRangeRequest.prev_kv',
-    basis: 'delete: a range, with the previous values',
+    fields: [...keyFields, 'deleted'],
+    tests: ['delete with prevKv'],
     run: async (ctx) => {
       await ctx.write('a=1 a=2', await ctx.anyLease());
       await ctx.write('b=1');
-      const prevKvs = [await ctx.get('a'), await ctx.get('b')];
-      const request = op.delete(ctx.key, { end: ctx.all.end, prevKv: true });
-      for (const expected of [{ deleted: 2, prevKvs }, { deleted: 0 }])
-        assertAlike(await sendInTxn(ctx, request), expected, 'the response is wrong');
+      const request = txn(op.delete(ctx.key, { end: ctx.all.end, prevKv: true }));
+      for (let round = 0; round < 2; round++) await ctx.ask(request);
     },
   },
   'a negative revision means the newest': {
@@ -173,32 +161,25 @@ export const txnRows: RowDefinitions = {
   },
   'a range delete together with a put': {
     source: 'RequestOp.request_delete_range',
-    basis: SEVERAL,
     run: againstModel('a=1 b=1 c=1', txn(op.delete('a', { end: 'c' }), op.put('d', '1'))),
   },
   'nested transactions': {
     source: 'RequestOp.request_txn',
-    basis: SEVERAL,
-    run: async (ctx) => {
-      await againstModel(
-        'a=x',
-        txn(create('a', op.put('b', '1')), create('c'), op.put('d', '1')),
-      )(ctx);
-      for (const name of ['a', 'b']) {
-        const compare = [op.compare(`${ctx.key}missing`, 'mod', 0)];
-        const inner = op.txn({ compare, success: [op.range(ctx.key + name)] });
-        assertAlike(
-          await sendInTxn(ctx, inner),
-          await ctx.send(inner),
-          'nesting changes a response',
-        );
-      }
-    },
+    tests: ['nested'],
+    run: againstModel(
+      'a=x',
+      txn(create('a', op.put('b', '1')), create('c'), op.put('d', '1')),
+      ...['a', 'b'].map((name) => txn(create('a', op.range(name)))),
+      txn(op.txn({ compare: [op.compare('missing', 'mod', 0)], success: [op.range('a')] })),
+    ),
   },
   'two writes of one key are rejected': {
     source: 'KV.Txn',
-    basis: SEVERAL,
     run: againstModel('', txn(op.put('a', '1'), op.put('a', '1'))),
   },
-  'an empty transaction': { source: 'TxnResponse.succeeded', run: againstModel('', txn()) },
+  'an empty transaction': {
+    source: 'TxnResponse.succeeded',
+    fields: ['succeeded'],
+    run: againstModel('', txn()),
+  },
 };

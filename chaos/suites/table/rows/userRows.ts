@@ -8,11 +8,6 @@ import type { RowContext } from '../rowContext';
 
 const ROOT = 'root';
 const PASSWORD = 'first';
-const USERS = 'add, list and delete a user';
-const ROLES = 'add, list and delete a role';
-const PERMISSIONS = 'grant a permission to a role';
-const GRANTS = 'grant and revoke the roles of a user';
-const ENABLE = 'enable and disable authentication';
 
 /** The users and roles of one row. */
 class Accounts implements AsyncDisposable {
@@ -98,11 +93,11 @@ function withAccounts(
 }
 
 const loginRows = allWith(
-  { mayDestroy: 'all access', basis: ENABLE },
+  { mayDestroy: 'all access' },
   {
-    [ENABLE]: {
+    'enable and disable authentication': {
       source: 'Auth.AuthEnable',
-      basis: GRANTS,
+      tests: ['Auth.AuthEnable'],
       category: 'access',
       run: withAccounts(async (ctx, accounts) => {
         const read = op.range(ctx.key);
@@ -180,8 +175,9 @@ const loginRows = allWith(
 export const userRows = allWith(
   { needs: 'ownStore' },
   {
-    [USERS]: {
+    'add, list and delete a user': {
       source: 'Auth.UserDelete',
+      tests: ['Auth.UserAdd'],
       run: withAccounts(async (ctx, accounts, a, b) => {
         const list = async () => accounts.among((await ctx.call(AuthService.userList, {})).users);
         for (const name of [a, b]) await accounts.addUser(name);
@@ -190,8 +186,9 @@ export const userRows = allWith(
         assertEqual(await list(), 'b', 'the users after a is deleted');
       }),
     },
-    [ROLES]: {
+    'add, list and delete a role': {
       source: 'Auth.RoleDelete',
+      tests: ['Auth.RoleAdd'],
       run: withAccounts(async (ctx, accounts, a, b) => {
         const list = async () => accounts.among((await ctx.call(AuthService.roleList, {})).roles);
         for (const name of [a, b]) await accounts.addRole(name);
@@ -200,9 +197,8 @@ export const userRows = allWith(
         assertEqual(await list(), 'b', 'the roles after a is deleted');
       }),
     },
-    [PERMISSIONS]: {
+    'grant a permission to a role': {
       source: 'Auth.RoleRevokePermission',
-      basis: ROLES,
       run: withAccounts(async (ctx, accounts, role) => {
         const textOf = ({ permType, key, rangeEnd }: Permission): string =>
           [Access[permType], key, rangeEnd].join(' ').replaceAll(ctx.key, '').trim();
@@ -215,9 +211,9 @@ export const userRows = allWith(
         assertEqual(await list(), ['READ d'], 'after the other is revoked');
       }),
     },
-    [GRANTS]: {
+    'grant and revoke the roles of a user': {
       source: 'Auth.UserRevokeRole',
-      basis: USERS,
+      tests: ['Auth.UserGrantRole'],
       run: withAccounts(async (ctx, accounts, a, b) => {
         const list = async () =>
           accounts.among((await ctx.call(AuthService.userGet, { name: a })).roles);

@@ -34,7 +34,6 @@ const reasons = {
     'The member has only one client URL': /shortens \S+\.clientURLs$/,
     'Releases of etcd lack this header too, which `explore` reports':
       /drops (?:Alarm|Defragment|Snapshot)Response\.header$/,
-    'A store may send these notifications only every ten minutes': /\.progress_notify$/,
     'Whether it shows depends on when the store writes its file':
       /\.physical$|Defragment does|dbSizeInUse$|freezes \S+\.dbSize$/,
     'No row reads the chunks of a snapshot one by one': /\.remaining_bytes$/,

@@ -140,6 +140,7 @@ export class Member {
         extraAddresses: alsoListen,
         maxRequestBytes: config.maxRequestBytes,
         maxTxnOps: config.maxTxnOps,
+        progressIntervalMs: config.progressIntervalMs,
         hashCost: config.hashCost,
         calls: telemetry.calls,
         http: httpListener,

@@ -41,6 +41,8 @@ export interface MemberConfig {
   readonly maxRequestBytes: number;
   /** Maximum number of operations in a transaction. Default 128, as in etcd. */
   readonly maxTxnOps: number;
+  /** Time between two progress notifications. Default 10 minutes, as in etcd. */
+  readonly progressIntervalMs?: number | undefined;
   /** The cost of new password hashes. Default 10. */
   readonly hashCost?: number;
   /** Storage engine for the state. Default lmdb, or memory if lmdb cannot be loaded. */

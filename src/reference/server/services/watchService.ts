@@ -34,7 +34,7 @@ type WatchCall = ServerDuplexStream<WireRequest, Buffer>;
 
 export interface WatchTiming {
   /** Time between two progress notifications. Default 10 minutes, as in etcd. */
-  readonly progressIntervalMs?: number;
+  readonly progressIntervalMs?: number | undefined;
 }
 
 const TICK_MS = 1000;

@@ -93,6 +93,8 @@ export class FakeBuild implements Build {
     return [...this.rates.keys()].filter((one, id) => this.shown.has(one) || ids.includes(id));
   }
 
+  readonly leaveOut = (): void => undefined;
+
   readonly makeCluster = () =>
     Promise.resolve({ description: report, capabilities: new Set() } as unknown as Cluster);
 
@@ -113,7 +115,7 @@ export class FakeBuild implements Build {
     const outcomeOf = (row: Row): Outcome =>
       this.defectsIn(row.title).length === 0
         ? { result: 'works' }
-        : { result: 'wrong', wrongRow: row, ...(row.title === OPTION_ROW && { plan }) };
+        : { result: 'wrong', ...(row.title === OPTION_ROW && { plan }) };
     const outcomes = new Map(rows.map((row) => [row, outcomeOf(row)]));
     const findings = [...outcomes].map(([{ area, what, title, source }, { result }]) => {
       return {
@@ -142,11 +144,11 @@ export class FakeBuild implements Build {
     recording.add({ kind: 'call', subject: 'Range', seen: { outcome: 'served' } });
   };
 
-  readonly requests: Build['requests'] = async ({ seed, amount, signal, leads = [] }) => {
+  readonly requests: Build['requests'] = async ({ seed, amount, signal, leads }) => {
     this.log.push(`requests ${seed} ${JSON.stringify(amount)}`);
     await this.wait(usualSeconds.requests, signal);
     const details = { observed: 'a lead', marks: ['wrong-value:range', 'range with keysOnly'] };
-    const defects = leads.length > 0 && !signal.aborted ? this.defectsIn(OPTION_ROW) : [];
+    const defects = leads?.size && !signal.aborted ? this.defectsIn(OPTION_ROW) : [];
     return checksOf(
       'requests',
       defects.map(() => findingOf(kinds.wrongResponse, details)),
