@@ -8,7 +8,7 @@ import { findOnPath } from '../../chaos/cluster/targets/processes/etcdProcess';
 import { ACCEPTED_PREFIX, changesBetween, type NightlyBuild } from '../../reports/nights/builds';
 import { orUsageError, UsageError } from '../base/runtime/command/usageError';
 import { readText } from '../base/runtime/textFile';
-import { parseEtcdFlags } from './verify/memberOptions';
+import { parseEtcdFlags } from './pastedFlags';
 import type { TargetOptions } from './verify/targetOptions';
 
 const FLAGS_BYTES_MAX = 65_536;

@@ -41,10 +41,12 @@ export function recordOptions(command: Command): Command {
     if (unrecordedFlags.includes(flag)) continue;
     // Commander's event has the value as typed, before the option's parser converts it.
     command.on(`option:${option.name()}`, (value: string | null | undefined) => {
-      options.push({
-        flag,
-        ...(typeof value === 'string' && { value: withoutSecret(flag, value) }),
-      });
+      // Pasted flags name the real cluster, and a --config-file may have changed by the next run.
+      const text =
+        flag === '--etcd-flags'
+          ? (command.getOptionValue('etcdFlags') as string[]).join(' ')
+          : value;
+      options.push({ flag, ...(typeof text === 'string' && { value: withoutSecret(flag, text) }) });
     });
   }
   return command;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 
 import { drill } from '../../../chaos/operate/rehearsal/drill/drill';
+import { reachesOutside } from '../../../chaos/operate/rehearsal/drill/members';
 import { restoreToolFor } from '../../../chaos/cluster/restore';
 import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
 import { findBinary } from '../../../chaos/cluster/targets/processes/etcdProcess';
@@ -18,13 +19,13 @@ import { warnOnError } from '../notify';
 import { finishRun, planOf, runFlags } from '../runOutput';
 import { runWithReport } from '../runWithReport';
 import { scratchDirectory } from '../scratchDirectory';
-import { parseEtcdFlags } from '../verify/memberOptions';
+import { readEtcdFlags } from '../pastedFlags';
 import { binariesOf } from './binaries';
 
 export const drillFlags = {
   '--etcd-flags <flags>': {
-    help: 'the flags of your members, without names, files, URLs or TLS',
-    parse: parseEtcdFlags,
+    help: 'the flags of your members; names, files, URLs and TLS are dropped',
+    parse: parseDrillFlags,
   },
   '--time-limit <limits>': {
     help:
@@ -45,13 +46,28 @@ type DrillOptions = OptionsOf<typeof drillFlags> & {
   readonly html?: string;
 };
 
+/** The drill's own certificates would not meet these conditions. */
+const TLS_CONDITION = /^--?(?:[\w-]+-allowed-\w+|host-whitelist|cipher-suites|tls-m\w+-version)=/;
+
+export function parseDrillFlags(text: string): readonly string[] {
+  return readEtcdFlags(text, (flag) => reachesOutside(flag) || TLS_CONDITION.test(flag));
+}
+
 /** A limit without a name applies to the steps that have none of their own. */
 export function parseTimeLimits(
   text: string,
   earlier: DrillFigures['seconds'] = {},
 ): DrillFigures['seconds'] {
+  if (/\d,\d/.test(text))
+    throw new InvalidArgumentError('A comma separates limits; write a decimal as in 1.5m.');
+  const items = text
+    .replaceAll(/\s*=\s*/g, '=')
+    .trim()
+    .split(/\s*,\s*|\s+(?=[\w-]+=)/);
+  if (items.filter((item) => !item.includes('=')).length > 1)
+    throw new InvalidArgumentError('Only one limit can be without the name of a step.');
   const limits = { ...earlier };
-  for (const item of text.split(',')) {
+  for (const item of items) {
     const [, name, time] = /^(?:(.*)=)?(.*)$/s.exec(item)!;
     const seconds = duration('seconds', { max: 86_400 })(time!);
     const named = timedSteps.find((step) => step === name);

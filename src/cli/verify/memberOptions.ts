@@ -90,23 +90,6 @@ function startsForeignProcesses(target: TargetChoice): boolean {
   return target.kind === 'cluster' || (target.kind === 'etcd' && target.runtime === 'process');
 }
 
-/** Flags to reject: copied from a real member, they would give a test member its data or peers. */
-const reservedFlags = [
-  /^--?(?:name|force-new-cluster|log-outputs?|initial-cluster.*|discovery.*)(?:=|$)/,
-  /^--?[\w-]+-(?:dir|urls|file|tls|cert-auth)(?:=|$)/,
-];
-
-export function parseEtcdFlags(text: string): readonly string[] {
-  const words = text.split(/\s+/).filter(Boolean);
-  const bad = words.find((word) => !/^--?\w[^']*$/.test(word));
-  if (bad !== undefined) throw new InvalidArgumentError(`"${bad}" is not --flag or --flag=value.`);
-  const reserved = words.find((word) => reservedFlags.some((pattern) => pattern.test(word)));
-  if (reserved === undefined) return words;
-  throw new InvalidArgumentError(
-    `Remove ${reserved}: the run sets names, files, addresses and TLS (--tls) itself.`,
-  );
-}
-
 export function withEtcdFlags(target: TargetChoice, flags: readonly string[] = []): TargetChoice {
   if (flags.length === 0) return target;
   if (target.kind === 'etcd' && target.runtime === 'process') return { ...target, flags };

@@ -3,7 +3,8 @@ import type { Command } from 'commander';
 
 import { profileNames, type TargetChoice } from '../../../chaos';
 import { UsageError } from '../../base/runtime/command/usageError';
-import { withEtcdFlags, withMemberOptions, parseEtcdFlags, memberFlags } from './memberOptions';
+import { withEtcdFlags, withMemberOptions, memberFlags } from './memberOptions';
+import { parseEtcdFlags } from '../pastedFlags';
 import { withAllowance, allowanceFlags } from './liveCluster';
 import { parseTarget, withAccess, accessFlags } from './target';
 import { chosenTarget, endpointsFlag } from './targetChoice';
@@ -19,7 +20,7 @@ export const targetFlags = {
   '--etcd-flags <flags>': {
     help:
       'extra flags for each etcd process, such as "--snapshot-count=10000"; ' +
-      'not names, files, URLs or TLS',
+      'names, files, URLs and TLS are dropped',
     parse: parseEtcdFlags,
   },
   '--tls': 'enable TLS, with generated certificates',

@@ -44,11 +44,13 @@ const SNAPSHOT_COUNT_MAX = 1_000;
 /** The drill's own writes must not exceed the quota of a database that is nearly full. */
 const HEADROOM_BYTES = 256 * MIB;
 
-/** etcd adds flags in each release, so any value that could be a path or an address is rejected. */
+/** etcd adds flags in each release, so any value that could be a path or an address counts. */
+export function reachesOutside(flag: string): boolean {
+  return /[/:]|^[^=]*(?:tracing|proxy|address=.*\.)|-key=/.test(flag);
+}
+
 export function assertStaysLocal(flags: readonly string[]): void {
-  const outward = flags.find((flag) =>
-    /[/:]|^[^=]*(?:tracing|proxy|address=.*\.)|-key=/.test(flag),
-  );
+  const outward = flags.find(reachesOutside);
   if (outward === undefined) return;
   throw new TargetError(
     'notCapable',
