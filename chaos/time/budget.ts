@@ -40,7 +40,7 @@ export const stageShares = {
 
 /** A comparison whose verdict is open at its deadline may go on this many times as long again. */
 export const OVERTIME_FACTOR = 3;
-/** The limit of a night that has only `--minutes`. It is the default of `nightly.sh` too. */
+/** The limit of a night that has only `--minutes`. It is the default of `nightly` too. */
 export const NIGHT_MINUTES_MAX = 240;
 /** In less time, a search of the baseline would prove no fix. */
 export const BASELINE_SECONDS_MIN = 45;

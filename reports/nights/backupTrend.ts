@@ -1,10 +1,29 @@
-/** Compares the drills of several nights: does the backup advance, keep its keys, and still fit? */
+/** The checks that a night adds to its drill: would this backup save the operator? */
 import { defineCheck, findingOf, type Check } from '../../models/check';
 import { bytesText, countText } from '../../src/etcd/advice/text';
-import { sum } from '../../src/base/helpers/lists';
+import { firstResult, sum } from '../../src/base/helpers/lists';
+import { listed } from '../../src/base/helpers/words';
 import { failed, passed, type CheckResult } from '../result/checkResults';
+import { ageProblemOf, quotaProblemOf } from '../result/drills';
+import { overallVerdict } from '../result/runReport';
 import { groupByNight, type Night } from './nights';
 import type { StoredRun } from '../result/storedRuns';
+
+const isRecent = defineCheck({
+  id: 'backup-age',
+  title: 'The backup is recent',
+  failureTitle: 'The backup is too old',
+  category: 'data',
+  evidence: {},
+});
+
+const hasHeadroom = defineCheck({
+  id: 'backup-quota',
+  title: 'The database has headroom below its quota',
+  failureTitle: 'The database has nearly reached its quota',
+  category: 'outage',
+  evidence: {},
+});
 
 const advances = defineCheck({
   id: 'backup-advances',
@@ -16,12 +35,14 @@ const advances = defineCheck({
 
 const keepsKeys = defineCheck({
   id: 'backup-keys',
-  title: 'The backup has at least half as many keys as that of the night before',
-  failureTitle: 'The backup has lost most of its keys',
+  title: 'The backup still has the keys of the last night that passed',
+  failureTitle: 'The backup has lost many of its keys',
   category: 'data',
   evidence: {},
 });
 
+/** A kind of object is lost if there were at least this many, and under a tenth of them remain. */
+const OBJECTS_MIN = 10;
 const DAY_MS = 86_400_000;
 const FORECAST_NIGHTS_MAX = 14;
 const FORECAST_YEARS_MAX = 10;
@@ -31,37 +52,84 @@ function drillsOf(nights: readonly Night[], label: string): readonly StoredRun[]
   return nights.flatMap(({ runs }) => runs.filter((run) => run.drill && run.label === label));
 }
 
-/** Adds to each drill the checks that compare it with those of earlier nights. */
-export function withTrendChecks(runs: readonly StoredRun[]): readonly StoredRun[] {
+/** Adds the night's checks to each drill. `mark` excuses the known failures of any run. */
+export function withTrendChecks(
+  runs: readonly StoredRun[],
+  mark: (run: StoredRun) => StoredRun,
+): readonly StoredRun[] {
   const nights = groupByNight(runs);
-  return runs.map((run) => {
-    const drills = drillsOf(nights, run.label);
-    const index = drills.indexOf(run);
-    if (index < 1) return run;
-    return { ...run, properties: [...run.properties, ...trendChecks(run, drills.slice(0, index))] };
-  });
+  const checked = new Map<StoredRun, StoredRun>();
+  for (const run of nights.flatMap((night) => night.runs.filter(({ drill }) => drill))) {
+    const earlier = [...checked.values()].filter(({ label }) => label === run.label);
+    const checks = [ownChecks(run), advanceCheck(run, earlier), keyCheck(run, earlier)].flat();
+    checked.set(run, mark({ ...run, properties: [...run.properties, ...checks] }));
+  }
+  return runs.map((run) => checked.get(run) ?? mark(run));
 }
 
-function trendChecks(run: StoredRun, earlier: readonly StoredRun[]): readonly CheckResult[] {
-  const [now, before] = [run.drill!, earlier.at(-1)!.drill!];
-  const dayOf = ({ startedAt }: StoredRun): string => startedAt.slice(0, 10);
-  const first = earlier.find(({ drill }) => drill!.revision === before.revision)!;
-  const decide = (check: Check, hasPassed: boolean, observed: string): CheckResult =>
-    hasPassed ? passed(check, {}) : failed(check, {}, findingOf(check, { observed }));
+function decided(check: Check, observed: string | false | undefined): CheckResult {
+  return observed ? failed(check, {}, findingOf(check, { observed })) : passed(check, {});
+}
+
+function dayOf({ startedAt }: StoredRun): string {
+  return startedAt.slice(0, 10);
+}
+
+function ownChecks({ drill, backup }: StoredRun): readonly CheckResult[] {
+  const isFull = drill!.databaseBytes >= (drill!.quotaBytes ?? Infinity);
   return [
-    decide(
-      advances,
-      now.revision > before.revision,
-      `it is ${countText(now.revision)}, and was ${countText(before.revision)} on ` +
-        `${dayOf(first)}; check the job that takes the backups`,
-    ),
-    decide(
-      keepsKeys,
-      2 * now.keys >= before.keys,
-      `it has ${countText(now.keys)}, and had ${countText(before.keys)} on ` +
-        `${dayOf(earlier.at(-1)!)}; keep the older backups until you know why`,
-    ),
+    ...(backup ? [decided(isRecent, ageProblemOf(backup))] : []),
+    ...(isFull ? [] : [decided(hasHeadroom, quotaProblemOf(drill!, 'limit'))]),
   ];
+}
+
+function advanceCheck(
+  { drill, backup }: StoredRun,
+  earlier: readonly StoredRun[],
+): readonly CheckResult[] {
+  const last = earlier.at(-1);
+  // With its own --max-age, a job may take its backups less often than each night.
+  const isSameFile = backup?.ageSecondsMax && backup.modifiedAt === last?.backup?.modifiedAt;
+  if (last === undefined || isSameFile) return [];
+  const [now, before] = [drill!.revision, last.drill!.revision];
+  const first = earlier.find((run) => run.drill!.revision === before)!;
+  const observed =
+    `it is ${countText(now)}, and was ${countText(before)} on ${dayOf(first)}; ` +
+    'check the job that takes the backups';
+  return [decided(advances, now <= before && observed)];
+}
+
+/** A loss is still a loss in its second night, so the comparison goes back to the last pass. */
+function keyCheck(run: StoredRun, earlier: readonly StoredRun[]): readonly CheckResult[] {
+  const { unleasedKeys = 0, keysMin } = run.drill!;
+  if (keysMin !== undefined) {
+    const observed = `it has ${countText(unleasedKeys)} without a lease, and --min-keys is ${countText(keysMin)}`;
+    return [decided(keepsKeys, unleasedKeys < keysMin && observed)];
+  }
+  if (earlier.length === 0) return [];
+  const lastPass = earlier.findLastIndex(({ properties }) => overallVerdict(properties) === 'ok');
+  // The drills of older versions counted keys with a lease too, and those come and go.
+  const comparable = earlier
+    .slice(Math.max(0, lastPass))
+    .filter((one) => one === earlier.at(-1) || one.drill!.unleasedKeys !== undefined);
+  const loss = firstResult(comparable, (one) => lossSince(one, run));
+  const advice = 'keep the older backups until you know why, and then set --min-keys';
+  return [decided(keepsKeys, loss && `${loss}; ${advice}`)];
+}
+
+function lossSince(old: StoredRun, run: StoredRun): string | undefined {
+  const [before, now] = [old.drill!, run.drill!];
+  const kinds = Object.entries(before.objects ?? {}).flatMap(([kind, count]) => {
+    const left = now.objects ? (now.objects[kind] ?? 0) : count;
+    const isLost = count >= OBJECTS_MIN && 10 * left < count;
+    return isLost ? `${countText(left)} of the ${countText(count)} ${kind}` : [];
+  });
+  if (kinds.length > 0) return `it has ${listed(kinds)} that it had on ${dayOf(old)}`;
+  const hasCounts = before.unleasedKeys !== undefined && now.unleasedKeys !== undefined;
+  const [had, has] = hasCounts ? [before.unleasedKeys, now.unleasedKeys] : [before.keys, now.keys];
+  if (2 * has >= had) return undefined;
+  const unit = hasCounts ? ' without a lease' : '';
+  return `it has ${countText(has)}${unit}, and had ${countText(had)} on ${dayOf(old)}`;
 }
 
 /** Says for each growing backup of the last night when its database will reach the quota. */

@@ -1,5 +1,5 @@
 /** The builds of a nightly job: how two of them differ, and which rerun replaces a run. */
-import { isDrill } from '../result/drills';
+import { isOfOwnData } from '../result/drills';
 import { optionValue } from '../result/invocation';
 import type { StoredRun } from '../result/storedRuns';
 
@@ -37,14 +37,14 @@ export function describeChange(stored: string): string {
   return changes.join(', ') || 'only the order of the flags';
 }
 
-/** Whether both are drills of one cluster, or the same tests against one accepted build. */
+/** Whether both check one cluster's own data, or the same tests against one accepted build. */
 export function isSameJob(a: StoredRun, b: StoredRun): boolean {
   return jobOf(a) !== undefined && jobOf(a) === jobOf(b);
 }
 
 function jobOf(run: StoredRun): string | undefined {
   const { invocation, target, shard } = run;
-  if (isDrill(run)) return run.label;
+  if (isOfOwnData(run)) return run.label;
   const baseline = invocation && optionValue(invocation, '--baseline');
   if (!baseline?.startsWith(ACCEPTED_PREFIX)) return undefined;
   return JSON.stringify([
@@ -64,8 +64,10 @@ function hasSameBuild(a: StoredRun, b: StoredRun): boolean {
 
 /** A rerun of the same build replaces nothing, or enough retries would hide any race. */
 export function replaces(later: StoredRun, earlier: StoredRun): boolean {
+  // `nightly` stores its incomplete steps last, so a later run belongs to a new attempt.
+  if (earlier.invocation?.name === 'nightly') return true;
   if (!isSameJob(later, earlier)) return false;
-  if (isDrill(later) || earlier.baseline === undefined) return true;
+  if (isOfOwnData(later) || earlier.baseline === undefined) return true;
   // A run that ended before its comparison does not say which build it had.
   return later.baseline !== undefined && !hasSameBuild(later, earlier);
 }

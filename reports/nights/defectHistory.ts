@@ -8,7 +8,7 @@ import { firstResult, groupBy } from '../../src/base/helpers/lists';
 import type { Replay } from '../result/changes';
 import { checkIdOf, splitCheckName } from '../result/checkNames';
 import { currentName } from '../defects/upstream';
-import { isDrill } from '../result/drills';
+import { isOfOwnData } from '../result/drills';
 import { certainNamesOf, defectNamesIn, withoutFormer } from '../verdict/known/knownFailures';
 import type { PropertyResult } from '../result/runReport';
 import type { StoredRun } from '../result/storedRuns';
@@ -57,8 +57,8 @@ export class DefectHistory {
     if (known !== undefined) return 'known';
     // The job would otherwise pass on the second night, and accept the build with its regression.
     if (trial?.outcome === 'regression' && result.run.baseline?.sinceAccepted) return 'new';
-    // Each night has another backup, so nothing that is wrong with it has been reported before.
-    return this.firstSightings.has(result) || isDrill(result.run) ? 'new' : 'broken';
+    // A problem of the backup or the live cluster fails every night until it is solved.
+    return this.firstSightings.has(result) || isOfOwnData(result.run) ? 'new' : 'broken';
   }
 
   /** Returns the state of a failure's defect in these nights; `ok` if its test did not meet it. */

@@ -4,7 +4,7 @@ import { groupBy } from '../../src/base/helpers/lists';
 import { plainTitle, splitCheckName } from '../result/checkNames';
 import { excuseOfNight } from '../verdict/decide';
 import { diagnose, type RootCause } from '../verdict/diagnose';
-import { isDrill } from '../result/drills';
+import { isDrill, isOfOwnData } from '../result/drills';
 import type { Excuse } from '../result/excuses';
 import type { PropertyResult } from '../result/runReport';
 import {
@@ -61,7 +61,7 @@ function causesOf(tracks: readonly CheckTrack[]): ReadonlyMap<PropertyResult, Ro
   );
 }
 
-/** Returns the last night's findings in a state: of drills, then regressions, then by severity. */
+/** Returns the last night's findings in a state: of own data, regressions, then by severity. */
 export function nightlyFindings(
   { nights, targets }: Nights,
   wanted: NightState,
@@ -101,6 +101,7 @@ export function nightlyFindings(
   return findings.sort(
     (a, b) =>
       Number(isOfDrill(b)) - Number(isOfDrill(a)) ||
+      Number(isOfBuild(a)) - Number(isOfBuild(b)) ||
       Number(isRegression(b)) - Number(isRegression(a)) ||
       rank(a) - rank(b),
   );
@@ -108,6 +109,10 @@ export function nightlyFindings(
 
 export function isOfDrill({ tracks }: NightlyFinding): boolean {
   return isDrill(tracks[0]!.run);
+}
+
+export function isOfBuild({ tracks }: NightlyFinding): boolean {
+  return !isOfOwnData(tracks[0]!.run);
 }
 
 export function isRegression({ tracks }: NightlyFinding): boolean {

@@ -16,11 +16,13 @@ import {
   type Night,
   type NightState,
 } from './nights';
+import { ownDataSentences } from './ownData';
 import { groupBy, sum } from '../../src/base/helpers/lists';
 
 export interface NightHeadline {
   /** The verdict, which gives the headline its colour. */
   readonly tone: 'fail' | 'unknown' | 'ok';
+  /** What became of the operator's own data, if the night has any, and then the findings. */
   readonly sentence: string;
   /** Further facts to show below the headline, one sentence each. */
   readonly details: readonly string[];
@@ -49,10 +51,10 @@ function reasonLines({ nights }: Nights): readonly string[] {
 }
 
 /** Returns a sentence for each result that is missing from the latest nightly run. */
-function missingResultLines({ nights, targets }: Nights): readonly string[] {
+function missingResultLines({ nights, targets, isPartial }: Nights): readonly string[] {
   const last = nights.length - 1;
   const { missing = [], runs: lastRuns = [] } = nights.at(-1) ?? {};
-  const absentTargets = targets
+  const absentTargets = (isPartial ? [] : targets)
     .filter((target) => nightStateOf(target, last) === undefined && wasConclusive(target, last - 1))
     // After an upgrade, the same job has another target.
     .filter(({ tracks }) => !tracks.some(({ run }) => lastRuns.some((one) => isSameJob(one, run))))
@@ -123,12 +125,12 @@ export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline
     ...countLine(inconclusiveCount, 'inconclusive check'),
     ...reasonLines(nightly),
     ...(fixedCount > 0 ? [`${counted(fixedCount, 'finding')} fixed`] : []),
-    ...countLine(total('known'), 'known failure'),
+    ...countLine(nightlyFindings(nightly, 'known').length, 'known failure'),
     ...quotaForecasts(nightly.nights),
   ];
   const headline = (sentence: string, ...details: readonly string[]): NightHeadline => ({
     tone: nightVerdict(nightly, isOnlyNew),
-    sentence,
+    sentence: [...ownDataSentences(nightly), sentence].join(' '),
     details,
   });
   const others = otherLines(inconclusive);

@@ -1,14 +1,15 @@
 /** The chat message of a night: its headline, what is new, what has changed, and what to do. */
 import { escapeChat } from '../../src/base/helpers/escapes';
-import { firstResult, sum } from '../../src/base/helpers/lists';
+import { firstResult, partition, sum } from '../../src/base/helpers/lists';
 import { counted, listed } from '../../src/base/helpers/words';
 import { targetText } from '../result/checkNames';
 import { causeTitle, expiryLines, redactCause } from '../write/findingText';
-import { drillLines } from '../result/drills';
+import { isOfOwnData } from '../result/drills';
 import { excuseReasons } from '../result/excuses';
 import { describeChange } from './builds';
 import {
   excuseOf,
+  isOfBuild,
   isOfDrill,
   isRegression,
   nightlyFindings,
@@ -16,6 +17,7 @@ import {
 } from './findings';
 import { environmentChanges, nightHeadline, nightVerdict } from './headline';
 import type { Nights } from './nights';
+import { ownDataLines } from './ownData';
 import type { StoredRun } from '../result/storedRuns';
 
 /** Maximum number of findings in the message; the page lists all. */
@@ -28,6 +30,22 @@ function subjectOf(runs: readonly StoredRun[]): string {
   if (runs.some(({ target }) => target.name === 'endpoints'))
     return names === '' ? 'Nightly test' : `Nightly test of ${names}`;
   return `Nightly test of a temporary cluster${names && `, not of ${names} itself`}`;
+}
+
+/** Puts the operator's own data first. The findings of a build then get their subject later. */
+function openingLines(all: Nights, sentence: string): readonly string[] {
+  const { runs = [] } = all.nights.at(-1) ?? {};
+  const [ofBuild, ofOwnData] = partition(nightlyFindings(all, 'new'), isOfBuild);
+  const fixes = all.targets.flatMap(({ fixed }) => fixed.map(({ title }) => `fixed: ${title}`));
+  const bullets = (lines: readonly string[]) => capped(lines).map((text) => `• ${text}`);
+  const ofTests = [...bullets(ofBuild.map(findingLine)), ...bullets(fixes)];
+  if (!runs.some(isOfOwnData)) return [`${subjectOf(runs)}: ${sentence}`, ...ofTests];
+  return [
+    sentence,
+    ...bullets(ofOwnData.map(findingLine)),
+    ...ownDataLines(all),
+    ...(ofTests.length === 0 ? [] : [`${subjectOf(runs)}:`, ...ofTests]),
+  ];
 }
 
 /** Only a shrunk plan shows that a fault was needed. */
@@ -45,7 +63,7 @@ function describeFaults({ tracks, parts }: NightlyFinding): string {
 function findingLine(finding: NightlyFinding): string {
   if (finding.cause === undefined) return finding.title;
   const cause = redactCause(finding.cause);
-  if (isOfDrill(finding)) return `${causeTitle(cause)}: ${cause.seen}`;
+  if (!isOfBuild(finding)) return `${causeTitle(cause)}: ${cause.seen}`;
   const text = causeTitle(cause) + describeFaults(finding);
   if (isRegression(finding)) return `regression: ${text}`;
   const excuse = excuseOf(finding);
@@ -64,10 +82,12 @@ function buildLines({ baseline, target }: StoredRun): readonly string[] {
 
 function nextSteps(all: Nights, acceptCommand: string | undefined): readonly string[] {
   const failing = nightlyFindings(all, 'new').filter((finding) => !excuseOf(finding));
-  const ofBuild = failing.filter((finding) => !isOfDrill(finding));
+  const ofBuild = failing.filter(isOfBuild);
   const accept = acceptCommand ? `; to accept them, run ${acceptCommand}` : '';
   const steps = [
     failing.some(isOfDrill) && 'correct what the drill has found, and run it on a new backup',
+    failing.some((one) => !isOfBuild(one) && !isOfDrill(one)) &&
+      'apply a remedy to the live cluster; "crucible advise" has the details',
     ofBuild.some(isRegression) &&
       'keep this change out of production, correct it, and run the job again',
     ofBuild.length > 0 && `read the findings in the report${accept}`,
@@ -89,20 +109,14 @@ function capped(lines: readonly string[]): readonly string[] {
 export function messageOf(all: Nights, acceptCommand?: string): string {
   const { sentence, details } = nightHeadline(all);
   const { runs = [] } = all.nights.at(-1) ?? {};
-  const findings = [
-    ...capped(nightlyFindings(all, 'new').map(findingLine)),
-    ...capped(all.targets.flatMap(({ fixed }) => fixed.map(({ title }) => `fixed: ${title}`))),
-  ];
   const caseCount = sum(runs.map(caseCountOf));
   const lines = [
-    `${subjectOf(runs)}: ${sentence}`,
-    ...findings.map((text) => `• ${text}`),
+    ...openingLines(all, sentence),
     ...expiryLines(runs.flatMap(({ properties }) => properties)),
     ...details,
     ...new Set(runs.flatMap(buildLines)),
     ...environmentChanges(all).map((change) => `Changed since the night before: ${change}`),
     ...(caseCount > 0 ? [`Ran ${counted(caseCount, 'generated case')}.`] : []),
-    ...runs.flatMap(({ drill }) => (drill ? drillLines(drill) : [])),
     ...nextSteps(all, acceptCommand),
   ];
   return lines.map(escapeChat).join('\n');

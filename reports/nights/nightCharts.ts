@@ -1,6 +1,6 @@
 /** Draws sparklines by night: of the drills, and of the test volume, which reveals a weak pass. */
 import { bytesText } from '../../src/etcd/advice';
-import { isDrill, timedSteps } from '../result/drills';
+import { isDrill, isOfOwnData, timedSteps } from '../result/drills';
 import type { Nights } from './nights';
 import type { StoredRun } from '../result/storedRuns';
 import { formatSeconds, groupDigits, faultCountOf } from '../result/runReport';
@@ -79,7 +79,12 @@ export function nightCharts(all: Nights): Content {
     chartSection(all, 'Backups', backupSizes, isDrill),
     chartSection(all, 'Recovery times on this machine', recoveryTimes.slice(0, 3), isDrill),
     chartSection(all, 'Maintenance times on this machine', recoveryTimes.slice(3), isDrill),
-    chartSection(all, 'Test volume', volume, (run) => !isDrill(run)),
+    chartSection(
+      all,
+      'Test volume',
+      volume,
+      (run) => !isOfOwnData(run) && run.invocation?.name !== 'nightly',
+    ),
   ];
 }
 

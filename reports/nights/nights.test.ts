@@ -251,16 +251,18 @@ describe('the nightly report files', () => {
 
   afterEach(() => rmSync(root, { recursive: true }));
 
-  it('include runs in nested folders and link to each run', () => {
+  it('include runs in nested folders, and link to each run unless they are published', () => {
     const directory = join(root, 'nights', '2026-01-31', 'chaos 1');
     mkdirSync(directory, { recursive: true });
     writeReports(sampleReport(), directory);
-    const documents = writeNights(join(root, 'nights'), { out: join(root, 'out') })!;
+    const documents = writeNights(join(root, 'nights'), { out: root })!;
     expect(documents.verdict).toBe('fail');
     const page = readFileSync(documents.paths['index.html'], 'utf8');
-    const href = '../nights/2026-01-31/chaos%201/index.html#counterexample-linearizable';
+    const href = 'nights/2026-01-31/chaos%201/index.html#counterexample-linearizable';
     expect(page).toContain(`href="${href}"`);
     expect(page).not.toMatch(/<(script [^>]*src|link|img)\b/);
+    const { paths } = writeNights(join(root, 'nights'), { out: join(root, 'public') })!;
+    expect(readFileSync(paths['index.html'], 'utf8')).not.toMatch(/href="(?!https:|data:)/);
     const summary = readFileSync(documents.paths['summary.md'], 'utf8');
     expect(summary).toContain('# 1 new finding on etcd 3.4.');
   });

@@ -47,10 +47,13 @@ export interface Nights {
   readonly nights: readonly Night[];
   /** The targets, starting with those that ran in the last night. */
   readonly targets: readonly TargetNights[];
+  /** Whether the last night has left out some targets on purpose. Default false. */
+  readonly isPartial?: boolean;
 }
 
 /** Test runs that start within this time of the first one are grouped as one nightly run. */
 const NIGHT_MS = 12 * 3_600_000;
+const TIME_SEED = /^\d{4}-\d\d-\d\dT/;
 /** Maximum number of nightly runs shown in detail. Older ones still decide what is new. */
 const NIGHTS_MAX = 30;
 
@@ -64,7 +67,9 @@ export function groupByNight(
     const last = nights.at(-1);
     const elapsedMs =
       last === undefined ? 0 : Date.parse(run.startedAt) - Date.parse(last.startedAt);
-    if (last !== undefined && elapsedMs < NIGHT_MS) last.runs.push(run);
+    // The steps of a nightly job have its start time as their seed, and stay together.
+    const isLaterStep = TIME_SEED.test(run.seed) && run.seed === last?.runs.at(-1)!.seed;
+    if (last !== undefined && elapsedMs < (isLaterStep ? 2 : 1) * NIGHT_MS) last.runs.push(run);
     else nights.push({ startedAt: run.startedAt, runs: [run] });
   }
   return nights.map((night) => {

@@ -4,11 +4,13 @@
  *
  * Only the copy buttons need a script, so the page opens anywhere and can be printed.
  */
+import { sum } from '../../src/base/helpers/lists';
 import { counted, truncate } from '../../src/base/helpers/words';
 import { causeTitle, redactCause } from '../write/findingText';
 import { environmentChanges, nightHeadline } from './headline';
 import { excuseReasons } from '../result/excuses';
-import { excuseOf, nightlyFindings, streakOf, type NightlyFinding } from './findings';
+import { ownDataLines } from './ownData';
+import { excuseOf, isOfBuild, nightlyFindings, streakOf, type NightlyFinding } from './findings';
 import {
   countOf,
   nightStateOf,
@@ -61,12 +63,16 @@ export const stateLabels: Readonly<Record<NightState, string>> = {
 const REASON_LENGTH_MAX = 260;
 const OBSERVATION_LENGTH_MAX = 600;
 
-function hrefOf(base: string, run: StoredRun, anchor = ''): string {
+/** The relative path from the page to the folder of the runs; undefined if it must not link. */
+type Base = string | undefined;
+
+function hrefOf(base: Base, run: StoredRun, anchor = ''): string | undefined {
+  if (base === undefined) return undefined;
   const path = [...(base === '' ? [] : base.split('/')), ...run.path.split('/'), 'index.html'];
   return `${path.map(encodeURIComponent).join('/')}${anchor && `#${encodeURIComponent(anchor)}`}`;
 }
 
-function detailsHref(base: string, { run, property }: CheckTrack): string {
+function detailsHref(base: Base, { run, property }: CheckTrack): string | undefined {
   return hrefOf(base, run, anchorOf(property));
 }
 
@@ -76,13 +82,16 @@ export function countsText(target: TargetNights, night: number): string {
   return counts.flatMap(([count, label]) => (count === 0 ? [] : `${count} ${label}`)).join(', ');
 }
 
-function cell(nightly: Nights, target: TargetNights, night: number, base: string): Markup {
+function cell(nightly: Nights, target: TargetNights, night: number, base: Base): Markup {
   const state = nightStateOf(target, night);
   const day = formatDay(nightly.nights[night]!.startedAt);
   if (state === undefined) return html`<li class="none" title="${day}: did not run"></li>`;
   const worst = target.tracks.find(({ states }) => states[night] === state)!;
-  const failures = countOf(target, night, 'new') + countOf(target, night, 'broken');
-  const title = `${target.target}, ${day}: ${countsText(target, night)}`;
+  // The number is that of the headline. Only the last night has its failures grouped into findings.
+  const isLast = night === nightly.nights.length - 1;
+  const findings = isLast ? nightlyFindings(nightly, state === 'new' ? state : 'broken') : [];
+  const failures = findings.filter((finding) => finding.target === target.target).length;
+  const title = `Checks of ${target.target}, ${day}: ${countsText(target, night)}`;
   const href = hrefOf(base, worstRun(nightly.nights[night]!, target.target) ?? worst.run);
   return tag(`li.${state}`, tag('a', failures || '', { href, title, 'aria-label': title }));
 }
@@ -98,7 +107,7 @@ function worstRun({ runs }: Night, target: string): StoredRun | undefined {
 }
 
 /** Renders a grid with one row per target and one column per nightly run. */
-function nightGrid(nightly: Nights, base: string): Markup {
+function nightGrid(nightly: Nights, base: Base): Markup {
   const { nights, targets } = nightly;
   const last = nights.length - 1;
   const row = (name: string, cellOf: (night: number) => Markup): Content => {
@@ -148,7 +157,7 @@ function nightBars({ states }: NightlyFinding): Markup {
 function findingCard(
   nightly: Nights,
   finding: NightlyFinding,
-  base: string,
+  base: Base,
   isOnlyNew: boolean,
 ): Markup {
   const { target, title, parts, tracks, symptoms, state } = finding;
@@ -158,7 +167,8 @@ function findingCard(
   const aftermath = `${counted(titles.length, 'more check')} probably failed as a result`;
   const links = tracks.map((track) => {
     const text = tracks.length > 1 ? track.promise : 'details';
-    return html`<a href="${detailsHref(base, track)}">${text}</a> `;
+    const href = detailsHref(base, track);
+    return href && html`<a href="${href}">${text}</a> `;
   });
   const [part = ''] = parts.length === 1 ? parts : [];
   const excuse = excuseOf(finding, isOnlyNew);
@@ -170,10 +180,12 @@ function findingCard(
   ];
   const subtitle = facts.filter(Boolean).join(' · ');
   const line = reason.replaceAll(/\s+/g, ' ').trim();
+  // What is said of a live cluster ends with its remedies.
+  const lengthMax = isOfBuild(finding) ? OBSERVATION_LENGTH_MAX : Infinity;
   const details =
     cause === undefined
       ? html`<p class="reason">${truncate(line, REASON_LENGTH_MAX)}</p>`
-      : findingMarkup({ ...cause, seen: truncate(cause.seen, OBSERVATION_LENGTH_MAX) });
+      : findingMarkup({ ...cause, seen: truncate(cause.seen, lengthMax) });
   // Collapse the details of findings from previous nightly runs: the reader has seen them.
   return html`<li>
     <div>
@@ -190,15 +202,20 @@ function folded(title: string, count: Content, content: Content, look = 'open'):
   return collapsible([title, ' ', tag('span.muted', count)], content, { class: look });
 }
 
-function findingList(cards: readonly Markup[], state: NightState, title: string): Content {
+function findingList(
+  cards: readonly Markup[],
+  state: NightState,
+  title: string,
+  count: Content,
+): Content {
   if (cards.length === 0) return undefined;
   const list = tag(`ul.findings.${state}`, cards);
   const isOpen = state === 'new' || state === 'broken';
-  return isOpen ? section(title, list, { class: 'open' }) : folded(title, cards.length, list);
+  return isOpen ? section(title, list, { class: 'open' }) : folded(title, count, list);
 }
 
 /** Renders the checks of the latest nightly run by workload, with one table per target. */
-function tablesOf({ nights, targets }: Nights, base: string): Markup {
+function tablesOf({ nights, targets }: Nights, base: Base): Markup {
   const last = nights.length - 1;
   const tables = targets.flatMap(({ target, tracks }) => {
     const current = tracks.filter(({ states }) => states[last] !== undefined);
@@ -210,16 +227,19 @@ function tablesOf({ nights, targets }: Nights, base: string): Markup {
       href: detailsHref(base, track),
     }));
     const passed = current.filter(({ states }) => states[last] === 'ok').length;
-    return folded(target, `${passed} of ${current.length} passed`, checkMatrix(entries));
+    return folded(
+      target,
+      `${passed} of ${counted(current.length, 'check')} passed`,
+      checkMatrix(entries),
+    );
   });
   return section('All checks of the last night', tables, { class: 'open' });
 }
 
-/** `base` is the relative path from the page to the folder of the runs. */
 export function writeNightsPage(
   all: Nights,
   runs: readonly StoredRun[],
-  base = '',
+  base: Base,
   isOnlyNew = false,
 ): string {
   const style = `${pageStyle()}\n${pageFiles('nights.css')}`;
@@ -230,12 +250,15 @@ export function writeNightsPage(
   }
   const { sentence, details, tone } = nightHeadline(all, isOnlyNew);
   const changes = tags('p', environmentChanges(all));
+  const ownLines = ownDataLines(all);
   const fixed = all.targets.flatMap((one) =>
     one.fixed.map(({ title }) => `${title} (${one.target})`),
   );
   const listOf = (state: NightState, title: string): Content => {
     const cards = nightlyFindings(all, state).map((one) => findingCard(all, one, base, isOnlyNew));
-    return findingList(cards, state, title);
+    // The headline counts inconclusive checks, of which one card may have several.
+    const checkCount = sum(all.targets.map((one) => countOf(one, all.nights.length - 1, state)));
+    return findingList(cards, state, title, state === 'unknown' ? checkCount : cards.length);
   };
   const body = [
     tag(`header.morning.${tone}`, [
@@ -246,6 +269,7 @@ export function writeNightsPage(
     nightGrid(all, base),
     changes.length > 0 && section('Changed since the night before', changes, { class: 'open' }),
     listOf('new', 'New'),
+    ownLines.length > 0 && section('Your data', tags('p', ownLines), { class: 'open' }),
     fixed.length > 0 && section('Fixed', tags('p', fixed), { class: 'open' }),
     listOf('broken', 'Still failing'),
     listOf('unknown', 'Inconclusive'),
@@ -259,9 +283,9 @@ export function writeNightsPage(
 }
 
 /** The table of stored runs, newest first. */
-function runTable(runs: readonly StoredRun[], base: string): Markup {
+function runTable(runs: readonly StoredRun[], base: Base): Markup {
   const rows = runs.map((run) => [
-    html`<a href="${hrefOf(base, run)}">${formatTime(run.startedAt)}</a>`,
+    tag(base === undefined ? 'span' : 'a', formatTime(run.startedAt), { href: hrefOf(base, run) }),
     html`<span class="pill ${overallVerdict(run.properties)}">${headline(run.properties)}</span>`,
     run.title,
     run.label,

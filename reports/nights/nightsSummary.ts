@@ -8,6 +8,7 @@ import { formatDay } from '../write/dates';
 import { fitToSize, type Piece } from '../write/fit';
 import { causeMarkdown, omissionNotice } from '../write/markdown';
 import { countsText } from './nightsPage';
+import { ownDataLines } from './ownData';
 
 const stateIcons = { new: '🟥', broken: '🟧', unknown: '🟨', known: '⬜', ok: '🟩', skipped: '▫️' };
 /** The sections below the table, most severe first. */
@@ -47,10 +48,11 @@ export function writeNightsSummary(nightly: Nights): string {
   return [
     `# ${escapeMarkdown(sentence)}`,
     ...(details.length === 0 ? [] : ['', escapeMarkdown(details.join('; '))]),
+    ...ownDataLines(nightly).flatMap((line) => ['', escapeMarkdown(line)]),
     ...(changes === '' ? [] : ['', `Changed since the night before: ${escapeMarkdown(changes)}`]),
     ...omissionNotice(leftOut),
     '',
-    `| target | nightly runs to ${formatDay(nights[last]!.startedAt)} | last night |`,
+    `| target | nightly runs to ${formatDay(nights[last]!.startedAt)} | checks of the last night |`,
     '| --- | --- | --- |',
     ...rows,
     ...sections,

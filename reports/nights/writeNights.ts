@@ -31,6 +31,8 @@ export interface NightsOptions {
   readonly mark?: (run: StoredRun) => StoredRun;
   /** Whether the job passes in spite of the findings of earlier nights. Default false. */
   readonly isOnlyNew?: boolean | undefined;
+  /** Whether the last night has left out some targets on purpose. Default false. */
+  readonly isPartial?: boolean;
   /** The command that accepts the findings, for the message. Default none. */
   readonly acceptCommand?: string;
 }
@@ -38,15 +40,18 @@ export interface NightsOptions {
 /** Writes the nightly report. Returns undefined if the folder contains no runs. */
 export function writeNights(
   folder: string,
-  { out = folder, mark = (run) => run, isOnlyNew = false, acceptCommand }: NightsOptions = {},
+  options: NightsOptions = {},
 ): NightsDocuments | undefined {
+  const { out = folder, mark = (run) => run, isOnlyNew = false, isPartial = false } = options;
   const stored = storedRuns(folder);
-  const runs = withTrendChecks(stored.runs).map(mark);
+  const runs = withTrendChecks(stored.runs, mark);
   if (runs.length === 0) return undefined;
-  const all = nightsOf(runs, stored.unreadable);
+  const all = { ...nightsOf(runs, stored.unreadable), isPartial };
   const directory = resolve(out);
   mkdirSync(directory, { recursive: true });
-  const base = relative(directory, resolve(folder)).split(sep).join('/');
+  const steps = relative(directory, resolve(folder)).split(sep);
+  // A page outside the folder is meant to be published, and the runs are private.
+  const base = steps[0] === '..' ? undefined : steps.join('/');
   const paths = {
     'index.html': join(directory, 'index.html'),
     'summary.md': join(directory, 'summary.md'),
@@ -58,6 +63,6 @@ export function writeNights(
     verdict: nightVerdict(all, false),
     newVerdict: nightVerdict(all, true),
     sentence: nightHeadline(all).sentence,
-    message: messageOf(all, acceptCommand),
+    message: messageOf(all, options.acceptCommand),
   };
 }

@@ -22,7 +22,7 @@ const ownInResults = pathsTo(
   // The titles of counterexamples and of changed responses are missing, as they quote the store.
   '^title plainTitle (?:properties|findings?|trial|replays|series).title',
   // These identify the run and its target, by which known.yaml and the nightly report match.
-  'seed startedAt flag name target targetName clusterName clusterId versions?',
+  'seed startedAt modifiedAt flag name target targetName clusterName clusterId versions?',
   // These are for files and charts.
   'file page planFile history label unit colour variables',
   // These are for the conformance table.

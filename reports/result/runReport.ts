@@ -9,7 +9,7 @@ import type { History } from '../../src/history';
 import type { Finding, RequiredEvidence } from '../../models/check';
 import type { ApiRows } from './apiRows';
 import type { Reach, RecordSummary, Replay, ResponseChange, Trial } from './changes';
-import type { DrillFigures } from './drills';
+import type { BackupFile, DrillFigures } from './drills';
 import type { Excuse } from './excuses';
 import type { CliInvocation } from './invocation';
 import { sum, groupBy } from '../../src/base/helpers/lists';
@@ -284,6 +284,8 @@ export interface RunReport {
   readonly reach?: Reach;
   /** Set by a recovery drill whose backup was restored. */
   readonly drill?: DrillFigures;
+  /** Set by a recovery drill that found a backup, even a damaged one. */
+  readonly backup?: BackupFile;
   /** Set if the run was one shard of a job. */
   readonly shard?: Shard;
   /** In a merged report: the runs that produced no verdict. */

@@ -107,11 +107,11 @@ function shortPath(directory: string): string {
 
 function asJson(report: RunReport, directory: string): string {
   const { title, startedAt, seconds, command, target, seed, properties, faults, notes } = report;
-  const { replays, baseline, reach, api } = report;
+  const { replays, baseline, reach, api, drill, backup } = report;
   const verdict = overallVerdict(properties);
   const result = { title, verdict, directory, startedAt, seconds, command, target, seed };
   const rootCauses = diagnose(report);
   const [causes, upgrades] = [rootCauses.map(causeRecord), upgradeAdviceFor(rootCauses, target)];
   const details = { properties, faults, notes, causes, upgrades, replays, baseline, reach, api };
-  return `${JSON.stringify({ ...result, ...details, drill: report.drill })}\n`;
+  return `${JSON.stringify({ ...result, ...details, drill, backup })}\n`;
 }

@@ -20,6 +20,16 @@ const DEPTH_MAX = 32;
 export type BoltBucket = ReadonlyMap<string, Buffer>;
 type BoltEntry = readonly [key: Buffer, value: Buffer];
 
+/** This much of a file includes both copies of its header, whatever the page size. */
+export const HEAD_BYTES = Math.max(...pageSizes) + PAGE_HEADER_BYTES + 4;
+
+/** Whether a file with this beginning is a database, however damaged the rest of it may be. */
+export function beginsLikeDatabase(head: Buffer): boolean {
+  return [0, ...pageSizes]
+    .map((page) => page + PAGE_HEADER_BYTES)
+    .some((offset) => offset + 4 <= head.length && head.readUInt32LE(offset) === MAGIC);
+}
+
 export class BoltFile implements Disposable {
   private readonly descriptor: number;
   private readonly pageBytes: number;

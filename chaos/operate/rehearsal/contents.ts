@@ -6,7 +6,7 @@
  */
 import { createHash, type Hash } from 'node:crypto';
 
-import { KVService } from '../../../src/api';
+import { KVService, type KeyValue } from '../../../src/api';
 import { counted } from '../../../src/base/helpers/words';
 import { FROM_KEY, prefixEnd, toText, toWire, type EtcdClient } from '../../../src/etcd/client';
 import type { RequestOutcome } from '../../../src/etcd/client/outcome';
@@ -33,6 +33,7 @@ export interface ScanOptions {
   /** Keys with this prefix are excluded. */
   readonly excludedPrefix: string;
   readonly signal: AbortSignal;
+  readonly onKey?: (kv: KeyValue) => void;
 }
 
 /** Returns the endpoint indexes of the voters, once each has applied all committed entries. */
@@ -60,7 +61,7 @@ export async function votersAmong(
 export async function contentsOf(
   client: EtcdClient,
   endpoint: number,
-  { excludedPrefix, signal }: ScanOptions,
+  { excludedPrefix, signal, onKey }: ScanOptions,
 ): Promise<MemberContents> {
   const options = { endpoint, timeoutMs: RESPONSE_LIMIT_MS };
   const hashes = new Map<string, Hash>();
@@ -93,6 +94,7 @@ export async function contentsOf(
         const metadata = [kv.key.length, kv.value.length, createRevision, modRevision, version];
         hash.update(metadata.join(' ')).update(kv.key).update(kv.value);
         keys++;
+        onKey?.(kv);
       }
       const keysPerPage = Math.ceil((kvs.length * PAGE_BYTES) / bytes);
       limit = Math.max(1, Math.min(PAGE_KEYS_MAX, 8 * limit, keysPerPage));

@@ -26,7 +26,11 @@ export async function checkSnapshot(path: string): Promise<number> {
     throw invalid(`not a complete snapshot: it is truncated to ${size} of ${declaredBytes} bytes`);
   }
   if (declaredBytes !== undefined && size % BLOCK_BYTES === 0) {
-    throw invalid('a copy of a database, not a snapshot: take one with "etcdctl snapshot save"');
+    throw invalid(
+      'a copy of a database (member/snap/db), not a snapshot: it has no checksum, lacks the ' +
+        'newest writes, which are only in the WAL, and may be inconsistent if etcd was running. ' +
+        'etcdutl restores it only with --skip-hash-check; take backups with "etcdctl snapshot save"',
+    );
   }
   if (size <= BLOCK_BYTES || size % BLOCK_BYTES !== CHECKSUM_BYTES) {
     throw invalid(

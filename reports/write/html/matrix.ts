@@ -10,8 +10,8 @@ export interface MatrixEntry {
   readonly state: string;
   /** The state in words, for the legend and the tooltip. */
   readonly label: string;
-  /** Link to the details of the result. */
-  readonly href: string;
+  /** Link to the details of the result, unless they are private. */
+  readonly href: string | undefined;
 }
 
 const WHOLE_RUN = 'whole run';
@@ -51,7 +51,7 @@ function dot(entry: MatrixEntry | undefined, column: string): Markup | undefined
   const description = `${column}: ${plainTitle(property)}: ${label}${reasonSuffix}`.slice(0, 400);
   const tooltip = evidence === '' ? description : `${description} (${evidence})`;
   const image = { role: 'img', 'aria-label': label };
-  return state === 'ok' || state === 'skipped'
+  return state === 'ok' || state === 'skipped' || href === undefined
     ? tag(`i.${state}`, '', { title: tooltip, ...image })
     : tag('a', tag(`i.${state}`, '', image), { href, title: tooltip });
 }

@@ -23,6 +23,8 @@ import {
   type StoreAdvice,
   type WriteSummary,
 } from '../../etcd/advice';
+import { REWRITTEN_VERSION_MIN } from '../../etcd/advice/keys';
+import { LARGE_VALUE_BYTES } from '../../etcd/advice/retention';
 import { resolveAccess, storeClient, TargetError } from '../../../chaos';
 import { knownDefects, UPSTREAM_CHECKED_ON } from '../../../reports';
 import { FROM_KEY, type EtcdClient } from '../../etcd/client';
@@ -87,11 +89,15 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
       search.run(),
       timeUp,
     ]);
-    const writes = bestSummary(written.summary, stored);
+    const writes = bestSummary(written, stored);
     const { after, store } = await finalSample(client, endpoints, options);
     const isFull = store.alarms.some(({ kind }) => kind === 'NOSPACE');
     const samples = { before, after, writes, isFull, learners: store.learners };
-    const { members, doubt } = membersOf(options, samples, stored.facts);
+    const { members, doubt } = membersOf(
+      { ...options, isRewriting: written.isRewriting },
+      samples,
+      stored.facts,
+    );
     gate.admitsHashes = store.alarms.some(({ kind }) => kind === 'CORRUPT');
     const compared = signal.aborted ? [] : [...store.members.values()];
     const replicas = await readReplicas(client, compared, after.scrapes, gate.admitsHashes);
@@ -191,7 +197,7 @@ const DOUBT = 'too few keys were read to tell whether live data explains the siz
 
 /** Computes the advice for the members that responded to both scrapes, and what stays unknown. */
 function membersOf(
-  options: ObserveOptions,
+  options: ObserveOptions & Pick<ObservedWrites, 'isRewriting'>,
   { before, after, writes, isFull, learners }: Samples,
   keys: KeyFacts,
 ): { readonly members: readonly MemberAdvice[]; readonly doubt: string | undefined } {
@@ -221,13 +227,18 @@ function membersOf(
 }
 
 /** Summarizes the observed writes, or estimates them from the stored keys if there were too few. */
-function bestSummary(written: WriteSummary, stored: SearchResult): WriteSummary | undefined {
-  if (written.writes < WRITES_MIN && stored.writes.writes > 0) return stored.writes;
-  return written.writes === 0 ? undefined : written;
+function bestSummary(
+  { summary, isRewriting }: ObservedWrites,
+  stored: SearchResult,
+): WriteSummary | undefined {
+  if (summary.writes < WRITES_MIN && !isRewriting && stored.writes.writes > 0) return stored.writes;
+  return summary.writes === 0 ? undefined : summary;
 }
 
 interface ObservedWrites {
   readonly summary: WriteSummary;
+  /** Whether one of the writes replaced a large value that has often been replaced before. */
+  readonly isRewriting: boolean;
   readonly error?: string;
 }
 
@@ -235,11 +246,12 @@ interface ObservedWrites {
 function watchWrites(client: EtcdClient, timeUp: Promise<unknown>): Promise<ObservedWrites> {
   const sample = new WriteSample();
   const startMs = performance.now();
+  let isRewriting = false;
   return new Promise((resolve) => {
     const finish = (endedEarly: boolean, error?: string): void => {
       const seconds = (performance.now() - startMs) / 1_000;
       const summary = sample.summary(seconds, endedEarly);
-      resolve(error === undefined ? { summary } : { summary, error });
+      resolve({ summary, isRewriting, ...(error !== undefined && { error }) });
       stream.close();
     };
     const stream = client.watch({
@@ -248,6 +260,8 @@ function watchWrites(client: EtcdClient, timeUp: Promise<unknown>): Promise<Obse
         for (const { kv } of events) {
           if (kv === undefined) continue;
           sample.add(kv.key.toString('utf8'), kv.value.length, kv.modRevision);
+          isRewriting ||=
+            kv.value.length >= LARGE_VALUE_BYTES && kv.version >= REWRITTEN_VERSION_MIN;
         }
         if (sample.bytes > WATCH_BYTES_MAX) finish(true);
       },

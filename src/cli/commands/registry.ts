@@ -22,6 +22,7 @@ const summariesByAudience: Readonly<Record<string, Readonly<Record<string, strin
     report: 'show the latest run, merge runs, or summarize nightly runs',
   },
   'Operate etcd': {
+    nightly: 'test a backup, a live cluster and a build, and post the result',
     advise: 'check the health and memory of a live etcd, and suggest fixes',
     rehearse: 'test a recovery or an upgrade on a copy of your data',
     compare: 'compare the resource use of two stores under the same load',
@@ -40,7 +41,7 @@ const summariesByAudience: Readonly<Record<string, Readonly<Record<string, strin
   },
 };
 
-const notOnWindows = ['rehearse', 'serve', 'restore'];
+const notOnWindows = ['nightly', 'rehearse', 'serve', 'restore'];
 
 /** Loads the bundles of a member from their compile cache, and returns the command's module. */
 function preloadMember(): string {

@@ -82,15 +82,20 @@ export function rehearseCommand(): Command {
   const groups = {
     'Common options': '--from --to --etcd-flags --time-limit --memory-limit --html',
     Restoring: '--etcdutl',
+    'In a folder of nights': '--max-age --min-keys',
   };
   return recordOptions(newCommand('rehearse', flags, helpSections, groups))
-    .argument('<data...>', "a snapshot file, or the members' data directories")
+    .argument('<data...>', "a snapshot, a folder of backups, or the members' data directories")
     .action(run);
 }
 
 async function run(sources: string[], options: RehearseOptions, command: Command): Promise<void> {
   const snapshot = findSnapshot(sources, options);
-  if (options.to === undefined) return runDrill(sources[0]!, options, invocationOf(command));
+  if (options.to === undefined) {
+    if (sources.length > 1)
+      throw new UsageError('a drill needs one backup; data directories need --to');
+    return runDrill(sources[0]!, options, invocationOf(command));
+  }
   assertNoDrillFlag(command);
   const binaries = [...binariesOf('--from', options.from), ...binariesOf('--to', options.to)];
   const { etcdutl, html, name, json = false } = options;
@@ -147,7 +152,7 @@ function assertNoDrillFlag(command: Command): void {
 }
 
 /** Validates the arguments up front; returns the snapshot, or undefined for data directories. */
-function findSnapshot(sources: readonly string[], { etcdutl, html }: RehearseOptions) {
+function findSnapshot(sources: readonly string[], { etcdutl, html, to }: RehearseOptions) {
   if (html !== undefined && !existsSync(dirname(html))) {
     throw new UsageError(`--html ${html}: there is no directory ${dirname(html)}`);
   }
@@ -155,7 +160,7 @@ function findSnapshot(sources: readonly string[], { etcdutl, html }: RehearseOpt
   if (file !== undefined && sources.length > 1) {
     throw new UsageError(`${file} is not a directory: pass one snapshot, or only directories`);
   }
-  if (file === undefined && etcdutl !== undefined) {
+  if (file === undefined && etcdutl !== undefined && to !== undefined) {
     throw new UsageError('--etcdutl applies only to snapshots, not to data directories');
   }
   return file;

@@ -1,17 +1,16 @@
 /** `crucible report`: regenerates a run's report, merges runs, or writes the nightly report. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import {
   mergeRuns,
   overallVerdict,
   readRun,
-  writeNights,
   writeReports,
   chatMessageOf,
   type RunReport,
 } from '../../../reports';
-import { isDrill } from '../../../reports/result/drills';
+import { isOfOwnData } from '../../../reports/result/drills';
 import { groupByNight } from '../../../reports/nights/nights';
 import { storedRuns } from '../../../reports/result/storedRuns';
 import { withoutFixed } from '../../../reports/verdict/known/storedPlans';
@@ -19,8 +18,7 @@ import { notify, chatFlags } from '../notify';
 import { accept, decideWith, knownFlags, type KnownFile } from '../knownOptions';
 import { renderText, rowsFlags } from '../runOutput';
 import { UsageError } from '../../base/runtime/command/usageError';
-import { shellWord } from '../../base/helpers/shell';
-import { columnsOf, fitLines } from '../../base/helpers/wrap';
+import { nightsSummary, writeNightsWith } from '../nightsReport';
 import { examples } from '../help/layout';
 import { Mistake } from '../usage/mistake';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
@@ -90,13 +88,6 @@ function print(
   else process.stdout.write(show || rows ? diagnosis() : `${Object.values(paths).join('\n')}\n`);
 }
 
-/** Wraps the prose of a Markdown document. Code blocks, tables and headings need whole lines. */
-function fitMarkdown(text: string): string {
-  return text.replaceAll(/^ *(`{3,})[^]*?^ *\1$|^[#|].*|(.+)/gm, (match, _, prose?: string) =>
-    prose === undefined ? match : fitLines(prose, columnsOf(process.stdout)),
-  );
-}
-
 /** Whether the path is a folder of runs: a directory without a result.json of its own. */
 function isFolderOfRuns(path: string): boolean {
   const exists = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
@@ -106,18 +97,10 @@ function isFolderOfRuns(path: string): boolean {
 /** Writes the nightly report for a folder of runs. @returns false if it contains no runs. */
 async function reportNights(folder: string, options: ReportOptions): Promise<boolean> {
   const known = options.known?.isUpdated ? acceptNights(folder, options.known) : options.known;
-  const documents = writeNights(folder, {
-    out: options.out ?? folder,
-    mark: (run) => (known ? decideWith(run, known) : run),
-    isOnlyNew: options.onlyNew,
-    acceptCommand:
-      `npx crucible report ${shellWord(folder)} ` +
-      `--known ${shellWord(known?.path ?? 'known.yaml')} --update-known`,
-  });
+  const { out = folder, onlyNew: isOnlyNew } = options;
+  const documents = writeNightsWith(folder, { known, out, isOnlyNew });
   if (documents === undefined) return false;
-  print(documents.paths, options, () =>
-    fitMarkdown(readFileSync(documents.paths['summary.md'], 'utf8')),
-  );
+  print(documents.paths, options, () => nightsSummary(documents.paths));
   await notify({ message: documents.message }, options);
   const verdict = options.onlyNew === true ? documents.newVerdict : documents.verdict;
   if (options.exitCode === true) process.exitCode = exitCodeOf(verdict);
@@ -128,8 +111,8 @@ async function reportNights(folder: string, options: ReportOptions): Promise<boo
 function acceptNights(folder: string, known: KnownFile): KnownFile {
   const all = storedRuns(folder).runs;
   const replaced = groupByNight(all).flatMap((night) => night.replaced);
-  // An entry for one damaged backup would accept every later one.
-  const current = all.filter((run) => !replaced.includes(run) && !isDrill(run));
+  // An entry for one problem of a backup or a live cluster would accept every later one.
+  const current = all.filter((run) => !replaced.includes(run) && !isOfOwnData(run));
   const runs = withoutFixed(current).filter(({ isInterrupted }) => !isInterrupted);
   return runs.length === 0 ? { ...known, isUpdated: false } : accept(runs, known);
 }

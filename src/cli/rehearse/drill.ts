@@ -1,5 +1,5 @@
 /** `crucible rehearse` without `--to`: a recovery drill, which is stored like any other run. */
-import { accessSync, constants, readFileSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 
@@ -9,12 +9,18 @@ import { restoreToolFor } from '../../../chaos/cluster/restore';
 import { versionOf } from '../../../chaos/cluster/targets/processes/binaryVersions';
 import { findBinary } from '../../../chaos/cluster/targets/processes/etcdProcess';
 import type { CliInvocation } from '../../../reports';
-import { DRILL_TARGET, timedSteps, type DrillFigures } from '../../../reports/result/drills';
+import {
+  AGE_HOURS_DEFAULT,
+  DRILL_TARGET,
+  timedSteps,
+  type DrillFigures,
+} from '../../../reports/result/drills';
 import { writeAtomically } from '../../base/runtime/writeAtomically';
 import { startTask } from '../../base/runtime/command/interrupt';
 import { orUsageError, UsageError } from '../../base/runtime/command/usageError';
 import { parseMemoryLimit, duration } from '../units';
 import type { Flags, OptionsOf } from '../flags';
+import { positiveInteger } from '../numbers';
 import { warnOnError } from '../notify';
 import { finishRun, planOf, runFlags } from '../runOutput';
 import { runWithReport } from '../runWithReport';
@@ -22,7 +28,7 @@ import { scratchDirectory } from '../scratchDirectory';
 import { readEtcdFlags } from '../pastedFlags';
 import { binariesOf } from './binaries';
 
-export const drillFlags = {
+export const drillSettingFlags = {
   '--etcd-flags <flags>': {
     help: 'the flags of your members; names, files, URLs and TLS are dropped',
     parse: parseDrillFlags,
@@ -37,8 +43,17 @@ export const drillFlags = {
     help: 'fail if a member uses more memory, such as 4GiB',
     parse: parseMemoryLimit,
   },
-  ...runFlags,
+  '--max-age <time>': {
+    help: `fail a night whose backup is older, such as 8d (default: ${AGE_HOURS_DEFAULT}h)`,
+    parse: duration('hours'),
+  },
+  '--min-keys <n>': {
+    help: 'fail a night whose backup has fewer keys without a lease (default: compare the nights)',
+    parse: positiveInteger,
+  },
 } satisfies Flags;
+
+export const drillFlags = { ...drillSettingFlags, ...runFlags } satisfies Flags;
 
 type DrillOptions = OptionsOf<typeof drillFlags> & {
   readonly from: string;
@@ -79,9 +94,10 @@ export function parseTimeLimits(
 }
 
 function programsFor(backup: string, { from, etcdutl }: DrillOptions) {
-  orUsageError(backup, () => accessSync(backup, constants.R_OK));
-  if (!statSync(backup).isFile())
-    throw new UsageError(`${backup}: a drill needs a snapshot file; data directories need --to`);
+  orUsageError(
+    backup,
+    () => statSync(backup, { throwIfNoEntry: false }) && accessSync(backup, constants.R_OK),
+  );
   const [binary, ...others] = binariesOf('--from', from);
   if (others.length > 0) throw new UsageError('--from: a drill runs one version of etcd');
   const command = findBinary(binary!);
@@ -94,10 +110,9 @@ export async function runDrill(
   options: DrillOptions,
   invocation: CliInvocation,
 ): Promise<void> {
-  const { etcdFlags: flags = [], timeLimit, memoryLimit, html } = options;
+  const { etcdFlags: flags = [], timeLimit, memoryLimit, maxAge, minKeys, html } = options;
   using task = startTask('stopping the members');
   const plan = { ...planOf(options, invocation, task), title: 'drill', target: DRILL_TARGET };
-  // A missing backup leaves a run too, so that the nightly report says why there was no drill.
   const finished = await runWithReport(plan, async (directory, context) => {
     using scratch = scratchDirectory('drill');
     return await drill({
@@ -107,6 +122,8 @@ export async function runDrill(
       flags,
       timeLimit,
       memoryLimit,
+      maxAge,
+      minKeys,
       directory,
       scratch: scratch.path,
       seed: plan.seed,
@@ -115,6 +132,10 @@ export async function runDrill(
       onStep: task.print,
     });
   });
+  // The stored run has failed, as a night must. For one drill, these are mistakes in the command.
+  if (!existsSync(backup)) throw new UsageError(`there is no file or folder ${backup}`);
+  if (finished.report.backup?.path === join(backup, 'member/snap/db'))
+    throw new UsageError(`${backup}: a drill needs a snapshot; data directories need --to`);
   finishRun(finished, options, task);
   if (html === undefined) return;
   const page = readFileSync(join(finished.directory, 'index.html'), 'utf8');

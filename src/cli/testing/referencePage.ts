@@ -27,6 +27,7 @@ const exitCodeMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
 const environmentVariables: Readonly<Record<string, string>> = {
   ETCDCTL_PASSWORD: 'Default of `--password`. No other etcdctl variable sets a flag.',
   ETCDCTL_ENDPOINTS: 'Never selects a target; it only appears in hints.',
+  WEBHOOK: 'Default of `--webhook`, for `nightly` only.',
   CRUCIBLE_REDIS: 'Default of `--redis`.',
   CRUCIBLE_LOG_MIB: 'Size limit for the log of each process that a run starts. Default 32.',
   CRUCIBLE_PLAN_SCALE: 'Multiplies the limits on the size of a plan. Default 1.',

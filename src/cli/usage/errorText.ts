@@ -62,6 +62,7 @@ const commandSynonyms: ReadonlyMap<string, readonly string[]> = new Map([
 
 /** Groups of flags that users take for one another. A command gets the first one that it has. */
 const flagSynonyms: readonly (readonly string[])[] = [
+  ['--observe', '--endpoints', '--endpoint'],
   ['--endpoints', '--target', '--endpoint', '--url', '--urls', '--host', '--address', '-e'],
   ['--target', '--store', '--binary', '--etcd', '-t'],
   ['--minutes', '--seconds', '--hours', '--budget-ms', '--duration', '--time', '--timeout'],

@@ -9,6 +9,7 @@ import {
   severityOf,
   share,
   type AdviceInput,
+  type AdviceLevel,
   type Rule,
 } from './ruleInput';
 import { numberIn } from './scrape';
@@ -34,6 +35,11 @@ function compaction(input: AdviceInput): readonly Remedy[] {
   ];
 }
 
+/** The one rule for how full a database may be, for a live member and for its backup. */
+export function quotaLevelOf(databaseBytes: number, quotaBytes: number): AdviceLevel | undefined {
+  return severityOf(databaseBytes / quotaBytes, 0.8, 0.95);
+}
+
 export const quota: Rule = (input) => {
   const { last, memory, isFull = false } = input;
   const size = numberIn(last, 'etcd_mvcc_db_total_size_in_bytes') ?? 0;
@@ -42,7 +48,7 @@ export const quota: Rule = (input) => {
   if (quotaBytes === 0 || isFull) return undefined;
   const isSoon = forecast !== undefined && forecast.fullSeconds < QUOTA_URGENT_SECONDS;
   const coming = forecast === undefined ? undefined : isSoon ? 'limit' : 'warning';
-  const currentLevel = severityOf(size / quotaBytes, 0.8, 0.95);
+  const currentLevel = quotaLevelOf(size, quotaBytes);
   const level = [currentLevel, coming].find((value) => value === 'limit') ?? currentLevel ?? coming;
   if (level === undefined) return undefined;
   const usageText = `the database is ${bytesText(size)}, ${share(size, quotaBytes)} of its quota`;

@@ -30,7 +30,7 @@ export interface KeyFacts {
 }
 
 const REWRITTEN_BYTES_MIN = 4 * MIB;
-const REWRITTEN_VERSION_MIN = 5;
+export const REWRITTEN_VERSION_MIN = 5;
 const REWRITTEN_KEYS_MAX = 100;
 const RECENT_KEYS = 20;
 

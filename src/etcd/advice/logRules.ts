@@ -71,6 +71,15 @@ function retainedProjection({ memory, retention, last }: AdviceInput): Projectio
   return { text, entryBytes, peakBytes, writes: sample.summary(0, false) };
 }
 
+/** Forecasts a full log for a key that is rewritten too slowly to be seen in a short sample. */
+function unobservedForecast({ memory, retention }: AdviceInput): number | undefined {
+  const { culprit, meanEntryBytes } = retention;
+  const isPattern = (culprit?.version ?? 0) >= REWRITES_MIN && meanEntryBytes > LARGE_ENTRY_BYTES;
+  if (memory.entryBytes !== undefined || !isPattern) return undefined;
+  const entryBytes = Math.min(meanEntryBytes, culprit!.valueBytes);
+  return fullLogOf(memory.window.mostEntries, entryBytes, memory.heapFactor).bytes;
+}
+
 function causeText(input: AdviceInput, isExcessive: boolean): string | undefined {
   if (input.retention.culprit !== undefined) return culpritText(input.retention);
   const largeKey = input.writes?.seconds === 0 ? undefined : largeKeyOf(input);
@@ -92,7 +101,9 @@ export const logSize: Rule = (input) => {
   const limitLevel = severityOf(neededBytes / memoryLimitBytes, 0.25, 0.6);
   // A limit that is only assumed does not make a steady, proportionate log worth a warning.
   const isHarmless = isLimitAssumed && observed === undefined && limitLevel === 'warning';
-  if (!isExcessive && (limitLevel === undefined || isHarmless)) return undefined;
+  const forecastBytes = observed?.peakBytes ?? unobservedForecast(input);
+  const willExceed = !isLimitAssumed && (forecastBytes ?? 0) > memoryLimitBytes;
+  if (!isExcessive && !willExceed && (limitLevel === undefined || isHarmless)) return undefined;
   const projection = observed ?? retainedProjection(input);
   const shareText = limitShareText(neededBytes, input);
   const liveText = isExcessive ? liveDataText(retention) : '';
@@ -106,11 +117,13 @@ export const logSize: Rule = (input) => {
     cause === undefined ? '' : `; ${cause}`,
     `. etcd keeps up to ${entries} entries in memory, whatever their size: ${projection.text}`,
     isNearLimit && observed !== undefined ? `, ${shareText}` : '',
+    willExceed && observed === undefined ? `; the limit is ${bytesText(memoryLimitBytes)}` : '',
   ];
   const limitBytes = isLimitAssumed ? undefined : memoryLimitBytes;
   return {
     level: limitLevel ?? 'warning',
     what: clauses.join(''),
+    forecastBytes,
     remedies: [
       ...(logBytes >= RETAINED_BYTES_MIN ? [twoRestarts] : []),
       ...logRemedies(memory, projection, { version: last.version, limitBytes }),

@@ -45,6 +45,14 @@ it("memoryOf estimates the Raft log's size, including entries written since the 
   expect(parts!.log.leastBytes).toBeLessThan(parts!.log.bytes);
 });
 
+it.each([
+  [true, 1.5e6],
+  [false, undefined],
+])('memoryOf trusts four entries only if they rewrite a large value: %s', (isRewriting, bytes) => {
+  const [first, last] = [scrapeOf(metricsAt(0), 0), scrapeOf(metricsAt(0.1), 15_000)];
+  expect(memoryOf(first, last, { isRewriting }).entryBytes).toBe(bytes);
+});
+
 it('memoryOf gives no breakdown if the store has no heap metrics', () => {
   const text = 'etcd_server_proposals_applied_total 5\nprocess_resident_memory_bytes 1e6';
   const memory = memoryOf(scrapeOf(text, 0), scrapeOf(text, 1_000), {});

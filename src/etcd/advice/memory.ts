@@ -37,7 +37,7 @@ const FILES_OF_A_MEMBER = 50;
 /** Relative error of the estimated size of the key index, since keys differ in length. */
 const INDEX_ERROR = 0.3;
 const HEAP_ERROR = 0.1;
-/** The mean entry size is computed only from at least this many log entries. */
+/** Fewer entries give a mean size only if they rewrite a large value, which is no chance event. */
 const ENTRIES_MIN = 20;
 
 /** An estimate in bytes, with its lower and upper bounds. */
@@ -83,7 +83,7 @@ export interface MemoryEstimate {
 export function memoryOf(
   first: Scrape,
   last: Scrape,
-  options: Omit<WindowOptions, 'version'>,
+  options: Omit<WindowOptions, 'version'> & { readonly isRewriting?: boolean },
 ): MemoryEstimate {
   const applied = numberIn(last, 'etcd_server_proposals_applied_total') ?? 0;
   const snapshotCount = options.snapshotCount ?? inferSnapshotCount(last, applied);
@@ -91,8 +91,8 @@ export function memoryOf(
   const window = logWindow({ catchUpEntries, snapshotCount, version: last.version });
   const entries = applied - (numberIn(first, 'etcd_server_proposals_applied_total') ?? applied);
   const written = writtenBytes(first, last);
-  const entryBytes =
-    entries >= ENTRIES_MIN && written !== undefined ? written / entries : undefined;
+  const entriesMin = options.isRewriting ? 1 : ENTRIES_MIN;
+  const entryBytes = entries >= entriesMin && written !== undefined ? written / entries : undefined;
   const heapFactor = 1 + 0.85 * (gcPercent(last) / 100);
   const seconds = (last.atMs - first.atMs) / 1_000;
   const entryRate = seconds > 0 ? entries / seconds : 0;

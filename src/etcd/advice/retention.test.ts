@@ -14,7 +14,7 @@ interface Store {
   readonly metrics?: Readonly<Record<string, number>>;
 }
 
-function adviceFor(store: Store, found: Partial<KeyFacts>) {
+function adviceFor(store: Store, found: Partial<KeyFacts>, limitBytes?: number) {
   const { version = '3.7.4', heapMiB, databaseMiB } = store;
   const numbers = {
     etcd_server_proposals_applied_total: 2_600,
@@ -45,7 +45,7 @@ function adviceFor(store: Store, found: Partial<KeyFacts>) {
     rewritten: [],
   };
   const retention = retentionOf(last, memory, { ...none, ...found });
-  const limit = { memoryLimitBytes: 8 * GIB, isLimitAssumed: true };
+  const limit = { memoryLimitBytes: limitBytes ?? 8 * GIB, isLimitAssumed: !limitBytes };
   const input = { urls: ['m1'], first: last, last, memory, retention, newestApplied: 0, ...limit };
   const advice = memberAdviceFor(input);
   return { memory, retention, advice, rules: advice.map(({ rule }) => rule) };
@@ -146,3 +146,21 @@ it('no compaction is suggested if there is nothing to compact, since etcd would 
     'etcdctl --endpoints=m1 defrag --command-timeout=5m',
   ]);
 });
+
+it.each([
+  [30, 4 * GIB, true],
+  [30, 64 * GIB, false],
+  [10, 4 * GIB, false],
+])(
+  'a small log of %i large writes, with a limit of %i, gets a forecast: %s',
+  (count, limit, has) => {
+    const metrics = {
+      etcd_server_proposals_applied_total: count,
+      etcd_debugging_mvcc_current_revision: count,
+    };
+    const key = { ...status, version: count, modRevision: BigInt(count), historyBytes: 0 };
+    const found = { ...allKeys(3 * MIB), rewritten: [key] };
+    const { advice } = adviceFor({ heapMiB: count + 5, databaseMiB: 4, metrics }, found, limit);
+    expect(advice.some(({ forecastBytes = 0 }) => forecastBytes > 4 * GIB)).toBe(has);
+  },
+);

@@ -19,6 +19,8 @@ export interface Advice {
   readonly remedies: readonly Remedy[];
   /** Whether the remedies are steps to take in order. Default: they are alternatives. */
   readonly inOrder?: boolean;
+  /** The memory that the Raft log will need if the writes go on, where that can be told. */
+  readonly forecastBytes?: number | undefined;
 }
 
 /** Advice merged across members, with the URLs of all affected ones (none if cluster-wide). */

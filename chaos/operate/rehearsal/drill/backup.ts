@@ -1,22 +1,27 @@
-/** Makes a private, unpacked copy of a backup and verifies it. No tool ever sees the original. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { createReadStream, createWriteStream, statfsSync, statSync } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
+/**
+ * Finds the newest backup in a file or a folder, and verifies a private, unpacked copy of it.
+ *
+ * Invariant: a newer backup is never passed over because it is damaged or cannot be read.
+ */
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 
-import { bytesText } from '../../../../src/etcd/advice';
-import { MIB } from '../../../../src/base/helpers/sizes';
-import { findOnPath } from '../../../cluster/targets/processes/etcdProcess';
-import { programEnvironment } from '../../../cluster/targets/processes/programEnvironment';
-import { MachineLimit, TargetError } from '../../../cluster/targets/target';
+import { TargetError } from '../../../cluster/targets/target';
 import { BoltFile } from '../boltFile';
 import { readMetadata, type EtcdMetadata } from '../records';
 import { checkSnapshot } from '../snapshotFile';
+import {
+  filesIn,
+  isMeantAsBackup,
+  isOfMember,
+  isUnfinished,
+  withSnapshotsFirst,
+  type FolderFile,
+} from './backupFolder';
 import { StepFailure } from './failures';
+import { Unpacker, type Copy } from './unpack';
 
 export interface Backup extends DatabaseDigest {
   /** The path of the copy. */
@@ -31,37 +36,76 @@ interface DatabaseDigest {
   readonly checksum: number;
 }
 
-/** A format is recognized by its content, since backup jobs name their files freely. */
-const formats = [
-  { offset: 0, magic: '1f8b', command: ['gzip', '-dcf'] },
-  { offset: 0, magic: '28b52ffd', command: ['zstd', '-dcf'] },
-  { offset: 0, magic: 'fd377a585a00', command: ['xz', '-dc'] },
-  { offset: 0, magic: '425a68', command: ['bzip2', '-dc'] },
-  { offset: 0, magic: '504b0304', command: ['unzip', '-P', '', '-p'] },
-  { offset: 257, magic: '7573746172', command: ['tar', '-xOf'] },
-] as const;
-
-/** Three members, a snapshot that one of them receives, and a database that it replaces. */
-const DATABASE_COPIES = 5;
-/** Each member allocates two WAL files of 64 MB. */
-const WAL_BYTES = 512 * MIB;
 /** Reading a database blocks the process, which must still notice Ctrl-C. */
 const ENTRIES_PER_TURN = 2_000;
+const NO_DATABASE = 'it holds no etcd database: it is damaged, encrypted or another file type';
 
-/** @throws StepFailure if the backup is unusable, and MachineLimit if the disk is too small. */
+/** The file that counts as the backup, and the newer files that do not. */
+export type OnChoice = (file: FolderFile, newer: readonly FolderFile[]) => void;
+
+/** @throws StepFailure if the backup is unusable, and MachineLimit if this machine cannot tell. */
 export async function openBackup(
   source: string,
   directory: string,
   signal: AbortSignal,
+  onChoice: OnChoice,
 ): Promise<Backup> {
-  let snapshot = join(directory, 'backup');
-  await unpack(source, snapshot, signal);
-  // A compressed archive has a second layer.
-  if ((await commandFor(snapshot)) !== undefined) {
-    await unpack(snapshot, `${snapshot}.db`, signal);
-    await rm(snapshot);
-    snapshot += '.db';
+  const files = filesIn(source);
+  const isFile = files[0]?.path === source;
+  const candidates = isFile ? files : withSnapshotsFirst(files.filter((one) => !isUnfinished(one)));
+  const unpacker = new Unpacker(directory, signal);
+  const others: FolderFile[] = [];
+  let outcome: Backup | StepFailure | undefined;
+  for (const file of candidates) {
+    outcome = await backupIn(file.path, unpacker, signal);
+    if (outcome !== undefined) break;
+    others.push(file);
   }
+  const found = candidates[others.length];
+  const damaged = others.find((file) => isFile || isMeantAsBackup(file, found));
+  const chosen = damaged ?? found;
+  if (chosen === undefined) throw new StepFailure(absenceOf(source, files));
+  onChoice(chosen, files.slice(0, files.indexOf(chosen)));
+  if (damaged !== undefined)
+    throw new StepFailure(`${damaged.path}: ${damaged.bytes ? NO_DATABASE : 'the file is empty'}`);
+  if (outcome instanceof StepFailure) throw outcome;
+  return outcome!;
+}
+
+function absenceOf(source: string, [newest]: readonly FolderFile[]): string {
+  if (!existsSync(source)) return `there is no file or folder ${source}`;
+  const content = newest ? `; its newest file is ${newest.path}` : '';
+  return `${source} holds no etcd snapshot${content}`;
+}
+
+/** An archive is one backup. All its snapshots must be intact, and the highest revision counts. */
+async function backupIn(
+  source: string,
+  unpacker: Unpacker,
+  signal: AbortSignal,
+): Promise<Backup | StepFailure | undefined> {
+  let newest: Backup | undefined;
+  let ofMember: Copy | undefined;
+  try {
+    for await (const copy of unpacker.databasesIn(source)) {
+      if (isOfMember(copy.entry)) {
+        ofMember = copy;
+        continue;
+      }
+      const backup = await verified(copy, signal);
+      const isNewer = backup.revision > (newest?.revision ?? -1);
+      const older = isNewer ? newest : backup;
+      if (isNewer) newest = backup;
+      if (older) await rm(older.snapshot);
+    }
+    return newest ?? (ofMember && (await verified(ofMember, signal)));
+  } catch (error) {
+    if (error instanceof StepFailure) return new StepFailure(`${source}: ${error.message}`);
+    throw error;
+  }
+}
+
+async function verified({ path: snapshot }: Copy, signal: AbortSignal): Promise<Backup> {
   try {
     const databaseBytes = await checkSnapshot(snapshot);
     const digest = await digestOf(snapshot, signal);
@@ -71,8 +115,8 @@ export async function openBackup(
     // The message of a parser can quote the data.
     throw new StepFailure(
       error instanceof TargetError
-        ? error.message.replace(snapshot, () => source)
-        : `${source}: its checksum is right, but the database in it is damaged`,
+        ? error.message.replace(`${snapshot}: `, '').replace(snapshot, 'it')
+        : 'its checksum is right, but the database in it is damaged',
     );
   }
 }
@@ -90,47 +134,4 @@ export async function digestOf(database: string, signal: AbortSignal): Promise<D
     }
   }
   return { revision, checksum };
-}
-
-async function commandFor(path: string): Promise<readonly string[] | undefined> {
-  await using file = await open(path);
-  const { buffer } = await file.read(Buffer.alloc(512), 0, 512, 0);
-  return formats.find(({ offset, magic }) => buffer.toString('hex', offset).startsWith(magic))
-    ?.command;
-}
-
-async function unpack(source: string, copy: string, signal: AbortSignal): Promise<void> {
-  const directory = dirname(copy);
-  const { bavail, bsize } = statfsSync(directory);
-  const assertFits = (databaseBytes: number): void => {
-    const neededBytes = DATABASE_COPIES * databaseBytes + WAL_BYTES;
-    if (neededBytes <= bavail * bsize) return;
-    throw new MachineLimit(
-      `too little disk space: the drill needs ${DATABASE_COPIES} times the unpacked backup and ` +
-        `${bytesText(WAL_BYTES)}, so at least ${bytesText(neededBytes)}, but ` +
-        `${dirname(directory)} has ${bytesText(bavail * bsize)} free; set TMPDIR to a larger disk`,
-    );
-  };
-  assertFits(statSync(source).size);
-  async function* limited(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
-    let bytes = 0;
-    for await (const chunk of chunks) {
-      assertFits((bytes += chunk.length));
-      yield chunk;
-    }
-  }
-  const store = (chunks: AsyncIterable<Buffer>): Promise<void> =>
-    pipeline(limited(chunks), createWriteStream(copy, { mode: 0o600 }), { signal });
-  const [program, ...flags] = (await commandFor(source)) ?? [];
-  if (program === undefined) return store(createReadStream(source, { highWaterMark: MIB }));
-  if (findOnPath(program) === undefined)
-    throw new MachineLimit(`${source} can be unpacked only by ${program}, which is not on PATH`);
-  await using input = await open(source);
-  const child = spawn(program, [...flags, '/dev/stdin'], {
-    stdio: [input.fd, 'pipe', 'ignore'],
-    env: programEnvironment(),
-  });
-  await Promise.all([once(child, 'close'), store(child.stdout!)]).finally(() => child.kill());
-  if (child.exitCode !== 0)
-    throw new StepFailure(`${program} cannot unpack the backup: it is truncated or damaged`);
 }

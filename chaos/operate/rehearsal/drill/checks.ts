@@ -13,6 +13,9 @@ export interface DrillLimits {
   readonly timeLimit?: DrillFigures['seconds'] | undefined;
   /** In bytes of anonymous memory. */
   readonly memoryLimit?: number | undefined;
+  /** In hours. Only a night fails for this limit and the next. */
+  readonly maxAge?: number | undefined;
+  readonly minKeys?: number | undefined;
 }
 
 function drillCheck(name: string, category: Category, title: string, failureTitle: string): Check {

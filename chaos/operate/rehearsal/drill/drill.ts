@@ -7,12 +7,17 @@ import { rm } from 'node:fs/promises';
 import { inconclusive, skipped, type CheckResult, type RunReport } from '../../../../reports';
 import {
   DRILL_TARGET,
+  backupLine,
   drillLines,
+  drillWarnings,
+  nightWarnings,
+  type BackupFile,
   type DrillFigures,
   type TimedStep,
 } from '../../../../reports/result/drills';
 import { formatSeconds, peakMemoryMiB, verdictLabels } from '../../../../reports/result/runReport';
 import { MaintenanceService } from '../../../../src/api';
+import { logWindow } from '../../../../src/etcd/advice/logWindow';
 import { isInternalError } from '../../../../src/base/helpers/internalError';
 import { GIB, MIB } from '../../../../src/base/helpers/sizes';
 import { listed } from '../../../../src/base/helpers/words';
@@ -24,11 +29,14 @@ import { WaitTimeout } from '../../../time/wait';
 import { assertSameVersion } from '../plan';
 import { baselineOf, compare, type ClusterBaseline } from '../upgradeMembers';
 import { openBackup, type Backup } from './backup';
+import type { FolderFile } from './backupFolder';
 import { checkLimits, checkQuota, stepChecks, type DrillLimits, type StepName } from './checks';
 import { StepFailure } from './failures';
+import { KeyCensus } from './keyCensus';
 import {
   assertStaysLocal,
   lagWritesOf,
+  logFlagsOf,
   OWN_PREFIX,
   quotaOf,
   RestoredMembers,
@@ -50,6 +58,7 @@ interface Restored {
   readonly stage: Stage;
   readonly recoveries: Recoveries;
   readonly baseline: ClusterBaseline;
+  readonly census: KeyCensus;
 }
 
 /** A wait may take this long, and as long again for each whole GiB of data. */
@@ -72,6 +81,7 @@ class Drill implements AsyncDisposable {
   private readonly seconds: Partial<Record<TimedStep, number>> = {};
   private stage: Stage | undefined;
   private recoveries: Recoveries | undefined;
+  private file: BackupFile | undefined;
   private stoppedAt: StepName | undefined;
 
   constructor(private readonly options: DrillOptions) {}
@@ -86,14 +96,21 @@ class Drill implements AsyncDisposable {
     const how = `restored with etcd ${options.etcd.version}`;
     const target = { name: DRILL_TARGET, how, memberCount: 3 };
     const restored = await this.step('restore', () => this.restore());
+    const { file } = this;
+    const ofFile = { ...(file && { backup: file }), notes: file ? [backupLine(file)] : [] };
     if (restored === undefined)
-      return { ...emptyReport(options, DRILL_TARGET, how), properties: results };
+      return { ...emptyReport(options, DRILL_TARGET, how), ...ofFile, properties: results };
     await this.exercise(restored);
-    const { backup, stage, baseline } = restored;
+    const { backup, stage, baseline, census } = restored;
+    const { mostEntries } = logWindow({ ...logFlagsOf(options.flags), ...options.etcd });
     const run = stage.result([]);
     const figures: DrillFigures = {
       revision: backup.revision,
       keys: baseline.contents.keys,
+      unleasedKeys: census.unleasedKeys,
+      objects: census.objects,
+      keysMin: options.minKeys,
+      rewritten: census.rewritten && { ...census.rewritten, logEntries: mostEntries },
       databaseBytes: backup.databaseBytes,
       quotaBytes: quotaOf(options.flags),
       memoryBytes: Math.round(peakMemoryMiB(run.series) * MIB) || undefined,
@@ -101,15 +118,35 @@ class Drill implements AsyncDisposable {
     };
     const quota = checkQuota(figures, backup.records.alarms.includes('NOSPACE'));
     const properties = [...results, quota, ...checkLimits(figures, options)];
-    const notes = drillLines(figures);
-    return { ...reportOf([run], options), target, properties, notes, drill: figures };
+    const notes = [
+      ...ofFile.notes,
+      ...drillLines(figures),
+      ...drillWarnings(figures),
+      ...nightWarnings(figures, file!),
+    ];
+    return { ...reportOf([run], options), ...ofFile, target, properties, notes, drill: figures };
+  }
+
+  private noteChoice({ path, modifiedMs }: FolderFile, newer: readonly FolderFile[]): void {
+    const { maxAge, onStep } = this.options;
+    this.file = {
+      path,
+      modifiedAt: new Date(modifiedMs).toISOString(),
+      ageSeconds: Math.max(0, Math.round((Date.now() - modifiedMs) / 1_000)),
+      ageSecondsMax: maxAge && maxAge * 3_600,
+    };
+    onStep(backupLine(this.file));
+    const names = newer.map((file) => file.path);
+    if (names.length > 0) onStep(`Newer, but no snapshot: ${listed(names, 3)}.`);
   }
 
   private async restore(): Promise<Restored> {
     const { options } = this;
     const { etcd, flags, scratch, signal, seed, directory, timeLimit = {} } = options;
-    const backup = await openBackup(options.backup, scratch, signal);
-    assertSameVersion(options.backup, backup.records, etcd.version);
+    const backup = await openBackup(options.backup, scratch, signal, (file, newer) =>
+      this.noteChoice(file, newer),
+    );
+    assertSameVersion(this.file!.path, backup.records, etcd.version);
     if (backup.records.alarms.includes('CORRUPT'))
       throw new StepFailure('the backup has a CORRUPT alarm, so a restored cluster serves no keys');
     const healLimitMs = Math.max(
@@ -131,10 +168,11 @@ class Drill implements AsyncDisposable {
     await recoveries.untilWritable();
     this.seconds.restore = members.restoreSeconds;
     await rm(backup.snapshot);
-    const scan = { excludedPrefix: OWN_PREFIX, signal };
+    const census = new KeyCensus(backup.revision);
+    const scan = { excludedPrefix: OWN_PREFIX, signal, onKey: census.add.bind(census) };
     const baseline = await baselineOf(client, stage.names, scan);
     if (baseline.contents.keys === 0) throw new StepFailure('the backup is empty: it has no keys');
-    return { backup, stage, recoveries, baseline };
+    return { backup, stage, recoveries, baseline, census };
   }
 
   private async exercise({ stage, recoveries, baseline }: Restored): Promise<void> {

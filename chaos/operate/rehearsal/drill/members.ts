@@ -8,6 +8,7 @@ import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 
 import { isBefore } from '../../../../src/etcd/advice';
+import type { WindowOptions } from '../../../../src/etcd/advice/logWindow';
 import { GIB, MIB } from '../../../../src/base/helpers/sizes';
 import type { VersionedBinary } from '../../../cluster/targets/processes/binaryVersions';
 import type { DataLocation } from '../../../cluster/targets/clusterOptions';
@@ -73,6 +74,14 @@ export function quotaOf(flags: readonly string[]): number | undefined {
 
 function snapshotCountOf(flags: readonly string[]): number {
   return Math.min(numberIn(flags, 'snapshot-count', Infinity), SNAPSHOT_COUNT_MAX);
+}
+
+/** Returns the flags that decide how many entries a real member keeps in memory. */
+export function logFlagsOf(flags: readonly string[]): Omit<WindowOptions, 'version'> {
+  return {
+    snapshotCount: numberIn(flags, 'snapshot-count', 0) || undefined,
+    catchUpEntries: numberIn(flags, 'snapshot-catchup-entries', 0) || undefined,
+  };
 }
 
 /** Returns the number of writes after which the leader has surely discarded an entry. */

@@ -1,5 +1,5 @@
 /**
- * Runs one `crucible` command in its own process group, so that Ctrl-C reaches only the worker,
+ * Runs one `crucible` command in its own process group, so that Ctrl-C reaches only the caller,
  * which stops the command gracefully, and a hanging command can be killed with its children.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
@@ -17,6 +17,10 @@ export interface CommandOptions {
   readonly directory: string;
   readonly secondsMax: number;
   readonly signal: AbortSignal;
+  /** Default: ours. */
+  readonly environment?: NodeJS.ProcessEnv;
+  /** Receives both output streams in full. */
+  readonly onOutput?: (chunk: Buffer | string) => void;
 }
 
 export interface CommandResult {
@@ -54,12 +58,18 @@ function preloadPath(packageRoot: string, name: string): string {
 }
 
 export async function runCommand(options: CommandOptions): Promise<CommandResult> {
-  const { program, words, directory, secondsMax, signal } = options;
+  const { program, words, directory, secondsMax, signal, environment: env, onOutput } = options;
   const startMs = performance.now();
   const stdio = ['ignore', 'pipe', 'pipe'] as ('ignore' | 'pipe')[];
   stdio[LIFELINE] = 'pipe';
   const [file, ...leadingArgs] = program;
-  const child = spawn(file!, [...leadingArgs, ...words], { cwd: directory, stdio, detached: true });
+  const child = spawn(file!, [...leadingArgs, ...words], {
+    cwd: directory,
+    env,
+    stdio,
+    detached: true,
+  });
+  if (onOutput) for (const stream of [child.stdout!, child.stderr!]) stream.on('data', onOutput);
   const lines: string[] = [];
   const output = createInterface({ input: child.stdout! });
   output.on('line', (line) => {

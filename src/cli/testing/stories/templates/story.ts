@@ -153,23 +153,18 @@ async function pullRequest(place: Workplace, { minutes }: Story, seed: string, b
 }
 
 async function night(place: Workplace, { minutes }: Story, seed: string, builds: Builds) {
-  const lineOf = (start: string): string =>
-    templateLine('nightly.sh', start, {
-      '${MINUTES:-20}': String(minutes),
-      '${MINUTES_MAX:-240}': '240',
-      '$(date -u +%FT%T)': seed,
-      $accepted: 'nights/.accepted',
-      $name: 'prod',
-      $etcd: 'branch/bin',
-      $flags: '--snapshot-count=10000',
-      $night: `nights/${seed}`,
-    });
+  const line = templateLine('nightly.sh', 'nightly "etcd:', {
+    $name: 'prod',
+    $etcd: 'branch/bin',
+    $flags: '--snapshot-count=10000',
+  });
   place.nextDay();
-  for (const tests of ['lag memory', 'explore crashes'])
-    await place.crucible(`chaos ${lineOf(tests)} ${lineOf('--seed')}`, ...builds);
-  const { output } = place;
-  const code = await place.crucible(`${lineOf('report nights')} ${lineOf('--exit-code')}`);
-  return { code, report: place.result(`nights/${seed}`), excuses: place.excusesOfNight(), output };
+  const code = await place.crucible(
+    `${line} --search-minutes ${minutes} --seed ${seed}`,
+    ...builds,
+  );
+  const report = place.result(`nights/${place.day}`);
+  return { code, report, excuses: place.excusesOfNight(), output: place.output };
 }
 
 function truthOf(

@@ -8,6 +8,7 @@ import { excuseOf, nightlyFindings } from '../../../../../reports/nights/finding
 import { nightsOf } from '../../../../../reports/nights/nights';
 import type { Excuse } from '../../../../../reports/result/excuses';
 import { storedRuns } from '../../../../../reports/result/storedRuns';
+import { stepRunner } from '../../../nightly/night';
 import { buildProgram } from '../../../program';
 import { surroundings } from '../../../runPreset';
 import { machine, type FakeBuild } from './fakeBuild';
@@ -31,6 +32,10 @@ export function templateLine(
   return line.replaceAll('"', '');
 }
 
+function parse(words: readonly string[]): Promise<unknown> {
+  return buildProgram(words).parseAsync(words, { from: 'user' });
+}
+
 export class Workplace implements Disposable {
   private readonly directory = mkdtempSync(join(tmpdir(), 'crucible-story-'));
   private hour = 0;
@@ -40,6 +45,11 @@ export class Workplace implements Disposable {
   /** Each command takes an hour, so those before the next call belong to one night. */
   nextDay(): void {
     this.hour += 24;
+  }
+
+  /** The date of the last command. */
+  get day(): string {
+    return new Date(FIRST_DAY_MS + this.hour * HOUR_MS).toISOString().slice(0, 10);
   }
 
   write(file: string, text: string): void {
@@ -69,6 +79,7 @@ export class Workplace implements Disposable {
   /** Returns the exit code. The baseline's binary is in a folder named `base` or `.accepted`. */
   async crucible(line: string, target?: FakeBuild, baseline?: FakeBuild): Promise<number> {
     const real = { ...surroundings };
+    const { runCommand } = stepRunner;
     const home = process.cwd();
     const streams = [process.stdout, process.stderr];
     const writers = streams.map((stream) => stream.write.bind(stream));
@@ -80,19 +91,23 @@ export class Workplace implements Disposable {
         choice.kind === 'etcd' && /\b(?:base|accepted)\//.test(choice.binary ?? '');
       return Object.assign(isBaseline ? baseline! : target!, { choice });
     };
+    stepRunner.runCommand = async ({ words }) => {
+      await parse(words);
+      return { code: Number(process.exitCode), killedBy: null, lines: [], stderr: '', seconds: 0 };
+    };
     this.output = '';
     for (const stream of streams) stream.write = (text: string) => Boolean((this.output += text));
     process.chdir(this.directory);
     try {
-      const words = line.split(' ');
       const startMs = FIRST_DAY_MS + ++this.hour * HOUR_MS;
-      await onVirtualTime(startMs, () => buildProgram(words).parseAsync(words, { from: 'user' }));
+      await onVirtualTime(startMs, () => parse(line.split(' ')));
       return Number(process.exitCode ?? 0);
     } finally {
       process.exitCode = 0;
       process.chdir(home);
       streams.forEach((stream, i) => (stream.write = writers[i]!));
       Object.assign(surroundings, real);
+      stepRunner.runCommand = runCommand;
     }
   }
 

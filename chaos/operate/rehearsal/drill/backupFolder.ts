@@ -1,0 +1,77 @@
+/** Lists the files of a backup folder, and tells a damaged backup from the other files there. */
+import { readdirSync, realpathSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+import { MachineLimit } from '../../../cluster/targets/target';
+
+export interface FolderFile {
+  readonly path: string;
+  readonly modifiedMs: number;
+  readonly bytes: number;
+}
+
+const FILES_MAX = 200_000;
+/** Hidden files are the metadata of k3s or the transfers of rsync. Only root reads lost+found. */
+const IGNORED_NAME = /^\.|^lost\+found$/;
+/** etcdctl and most transfers write to such a name, and rename the file once it is complete. */
+const UNFINISHED = /\.(?:part|partial|tmp)$/;
+const OF_MEMBER = /(?:^|\/)member\/(?:snap|wal)\/[^/]+$/;
+const PACKED = /(?:\.(?:t?gz|zstd?|t?xz|t?bz2|lz4|zip|tar))+$/;
+const DATABASE_NAME = /\.(?:db|snap|snapshot|backup)$/;
+const WEEKDAYS = '(?:mon|tues?|wed(?:nes)?|thu(?:rs)?|fri|sat(?:ur)?|sun)(?:day)?';
+const MONTHS = 'jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec';
+/** The parts in which the names of one job's backups differ: times, revisions and hashes. */
+const varying = RegExp(`[\\da-f]*\\d[\\da-z]*|(?<![a-z])(?:${WEEKDAYS}|${MONTHS})(?![a-z])`, 'gi');
+
+/** Returns a file itself, or the files in a folder and its subfolders, newest first. */
+export function filesIn(source: string): readonly FolderFile[] {
+  const files: FolderFile[] = [];
+  const visited = new Set<string>();
+  const visit = (path: string): void => {
+    // The backup job may remove a file meanwhile, and a link may lead nowhere.
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats?.isFile()) files.push({ path, modifiedMs: stats.mtimeMs, bytes: stats.size });
+    if (files.length > FILES_MAX)
+      throw new MachineLimit(`${source} has over ${FILES_MAX} files; name a subfolder of it`);
+    if (!stats?.isDirectory() || visited.has(realpathSync(path))) return;
+    visited.add(realpathSync(path));
+    for (const name of readdirSync(path)) if (!IGNORED_NAME.test(name)) visit(join(path, name));
+  };
+  visit(source);
+  const byName = new Intl.Collator('en', { numeric: true });
+  return files.sort((a, b) => b.modifiedMs - a.modifiedMs || byName.compare(b.path, a.path));
+}
+
+export function isUnfinished({ path }: FolderFile): boolean {
+  return UNFINISHED.test(path);
+}
+
+/** Whether a file belongs to the data directory of a member, or to a copy of one. */
+export function isOfMember(path: string): boolean {
+  return OF_MEMBER.test(path);
+}
+
+/** A snapshot in a data directory is the backup, even if the member's own database is newer. */
+export function withSnapshotsFirst(files: readonly FolderFile[]): readonly FolderFile[] {
+  const ordered = files.flatMap((file) => {
+    if (!isOfMember(file.path)) return file;
+    if (basename(file.path) !== 'db') return [];
+    const directory = file.path.slice(0, file.path.lastIndexOf('member/'));
+    const beside = files.filter(({ path }) => path.startsWith(directory) && !isOfMember(path));
+    return [...beside, file];
+  });
+  return [...new Set(ordered)];
+}
+
+/**
+ * Whether a file without a database was meant to hold one. A failed job leaves an empty file or an
+ * error message, which only its name or its emptiness tells from a log or a list of checksums.
+ */
+export function isMeantAsBackup({ path, bytes }: FolderFile, older?: FolderFile): boolean {
+  const shapeOf = (file: string): string => file.replaceAll(varying, '#');
+  return (
+    DATABASE_NAME.test(path.replace(PACKED, '')) ||
+    (bytes === 0 && PACKED.test(path)) ||
+    (older !== undefined && shapeOf(older.path) === shapeOf(path))
+  );
+}
