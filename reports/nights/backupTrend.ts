@@ -103,7 +103,9 @@ function advanceCheck(
 function keyCheck(run: StoredRun, earlier: readonly StoredRun[]): readonly CheckResult[] {
   const { unleasedKeys = 0, keysMin } = run.drill!;
   if (keysMin !== undefined) {
-    const observed = `it has ${countText(unleasedKeys)} without a lease, and --min-keys is ${countText(keysMin)}`;
+    const observed =
+      `it has ${countText(unleasedKeys)} without a lease, ` +
+      `and --min-keys is ${countText(keysMin)}`;
     return [decided(keepsKeys, unleasedKeys < keysMin && observed)];
   }
   if (earlier.length === 0) return [];

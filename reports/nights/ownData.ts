@@ -25,7 +25,8 @@ function originOf({ backup }: StoredRun): string {
 
 function drillSentence(run: StoredRun): string {
   const { target, drill, properties } = run;
-  const subject = `The backup${target.clusterName ? ` of ${target.clusterName}` : ''}${originOf(run)}`;
+  const owner = target.clusterName === undefined ? '' : ` of ${target.clusterName}`;
+  const subject = `The backup${owner}${originOf(run)}`;
   if (properties.some(isFailedRestore)) return `${subject} does not restore.`;
   const seconds = drill?.seconds.restore;
   if (seconds === undefined) return `${subject} could not be tested.`;
@@ -40,7 +41,8 @@ function adviceSentence({ target: { clusterName }, properties, notes }: StoredRu
   const verdict = overallVerdict(properties);
   if (verdict === 'fail') return `${subject} needs attention.`;
   if (verdict === 'unknown') return `${subject} could not be checked completely.`;
-  return `${subject} has ${notes.length === 0 ? 'no new problem' : counted(notes.length, 'warning')}.`;
+  const state = notes.length === 0 ? 'no new problem' : counted(notes.length, 'warning');
+  return `${subject} has ${state}.`;
 }
 
 export function ownDataSentences(all: Nights): readonly string[] {

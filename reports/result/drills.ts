@@ -108,8 +108,8 @@ export function ageProblemOf(file: BackupFile): string | undefined {
   const { ageSeconds, ageSecondsMax = AGE_HOURS_DEFAULT * 3_600 } = file;
   if (ageSeconds <= ageSecondsMax) return undefined;
   return (
-    `the backup is ${durationText(ageSeconds)} old, and --max-age is ${durationText(ageSecondsMax)}; ` +
-    'check the job that takes the backups'
+    `the backup is ${durationText(ageSeconds)} old, and --max-age is ` +
+    `${durationText(ageSecondsMax)}; check the job that takes the backups`
   );
 }
 

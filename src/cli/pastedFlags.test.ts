@@ -51,8 +51,8 @@ it.each([
 it('a configuration file replaces the other flags, and only its tuning remains', () => {
   writeFileSync(
     CONFIG,
-    'name: real\nwal-dir:\nquota-backend-bytes: 8589934592\nelection-timeout: 1000\nproxy: "off"\n' +
-      'grpc-keepalive-interval: 5000000000\nlog-outputs: [stderr, /real.log]\n' +
+    'name: real\nwal-dir:\nquota-backend-bytes: 8589934592\nelection-timeout: 1000\n' +
+      'proxy: "off"\ngrpc-keepalive-interval: 5000000000\nlog-outputs: [stderr, /real.log]\n' +
       'peer-transport-security:\n  cert-file: /real.pem\nconfig-file: other.yaml\n',
   );
   expect(parseEtcdFlags(`--snapshot-count=5 --config-file ${CONFIG}`)).toEqual([

@@ -2,7 +2,7 @@
  * Reads `--etcd-flags`, which users paste from a manifest, a unit file or a script.
  *
  * Invariant: no flag that names a real member, its files or its addresses reaches a test member, or
- * a stored command line. Errors and notes give only the names of flags, since a value may be secret.
+ * a stored command line. Errors and notes name only flags, since a value may be secret.
  */
 import { InvalidArgumentError } from 'commander';
 import { parseDocument } from 'yaml';
@@ -74,7 +74,7 @@ function flagsInConfig(file: string): readonly string[] {
     return Object.entries(settingsIn(file)).flatMap(([key, value]: [string, unknown]) => {
       if (value === null || value === '' || OBSOLETE_KEY.test(key)) return [];
       const unit = typeof value === 'bigint' && DURATION_KEY.test(key) ? 'ns' : '';
-      return `--${key}=${[value].flat().join()}${unit}`;
+      return `--${key}=${[value].flat().map(String).join()}${unit}`;
     });
   } catch (error) {
     throw new InvalidArgumentError(`--config-file ${file}: ${(error as Error).message}.`);

@@ -29,7 +29,7 @@ export async function checkSnapshot(path: string): Promise<number> {
     throw invalid(
       'a copy of a database (member/snap/db), not a snapshot: it has no checksum, lacks the ' +
         'newest writes, which are only in the WAL, and may be inconsistent if etcd was running. ' +
-        'etcdutl restores it only with --skip-hash-check; take backups with "etcdctl snapshot save"',
+        'etcdutl restores it only with --skip-hash-check; use "etcdctl snapshot save"',
     );
   }
   if (size <= BLOCK_BYTES || size % BLOCK_BYTES !== CHECKSUM_BYTES) {

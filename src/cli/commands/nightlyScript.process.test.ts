@@ -35,11 +35,11 @@ async function runScript(options: { hash?: string; env?: object; argv?: readonly
   const RELEASES = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const env = { PATH: `${join(cwd, 'bin')}:${process.env['PATH']}`, RELEASES, ...options.env };
   const child = execFile('sh', [join(TEMPLATES, 'nightly.sh'), ...argv], { cwd, env });
-  const [call, [code]] = await Promise.all([text(child.stdout!), once(child, 'close')]);
+  const [call] = await Promise.all([text(child.stdout!), once(child, 'close')]);
   const files = readdirSync(cwd).sort();
   server.close();
   rmSync(cwd, { recursive: true });
-  return { code: code as number, call, files };
+  return { code: child.exitCode, call, files };
 }
 
 if (spawnSync('sh', ['-c', 'command -v curl && command -v sha256sum']).status === 0) {

@@ -90,7 +90,7 @@ it.each([
   expect(existsSync(pathOf('nights/.accepted/etcd'))).toBe(isKept);
 });
 
-it('the reference store has no baseline, and a later night keeps the name of the folder', async () => {
+it('the reference store has no baseline, and a later night keeps the --name', async () => {
   expect(await night('reference --name=prod')).toBe(0);
   await night('reference --minutes=30');
   expect(wordsOf(1)).toMatch(/--search-minutes=10 --minutes=(?:30|2\d\S*) --name=prod/);

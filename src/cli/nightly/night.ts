@@ -214,7 +214,7 @@ export class Night {
     }
   }
 
-  /** The stores inherit the environment of their step, so it gets no secret that it does not need. */
+  /** Members inherit the environment of their step, so it gets no secret that it does not need. */
   private environmentOf({ command }: Step): NodeJS.ProcessEnv {
     const { folder, options } = this.context;
     const password = /:(.*)/s.exec(options.user ?? '')?.[1] ?? options.password;

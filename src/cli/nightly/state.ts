@@ -1,6 +1,6 @@
 /**
  * The folder of a nightly job: a subfolder of runs for each day, and the accepted build.
- * Copies of the former shell script keep the same layout, so either can continue the other's folder.
+ * Old copies of nightly.sh have the same layout, so either can continue the other's folder.
  */
 import {
   copyFileSync,
@@ -48,7 +48,7 @@ export class NightsFolder {
     });
   }
 
-  /** Returns the `--name` of the newest run, without which tonight's runs would begin new tracks. */
+  /** Returns the `--name` of the newest run, without which tonight would begin new tracks. */
   lastName(): string | undefined {
     return storedRuns(this.path).runs[0]?.target.clusterName;
   }

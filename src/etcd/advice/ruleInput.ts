@@ -19,7 +19,7 @@ export interface Advice {
   readonly remedies: readonly Remedy[];
   /** Whether the remedies are steps to take in order. Default: they are alternatives. */
   readonly inOrder?: boolean;
-  /** The memory that the Raft log will need if the writes go on, where that can be told. */
+  /** The memory that the Raft log will need if the writes go on, if that is known. */
   readonly forecastBytes?: number | undefined;
 }
 

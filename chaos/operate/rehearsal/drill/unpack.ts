@@ -100,8 +100,10 @@ export class Unpacker {
 
   /** @throws StepFailure if a program cannot read it, and MachineLimit if this machine cannot. */
   async *databasesIn(source: string): AsyncIterable<Copy> {
-    if (!beginsLikeDatabase(await headOf(source)))
-      return yield* this.unpack({ path: source, entry: source }, LAYERS_MAX);
+    if (!beginsLikeDatabase(await headOf(source))) {
+      yield* this.unpack({ path: source, entry: source }, LAYERS_MAX);
+      return;
+    }
     this.assertFits(statSync(source).size);
     const path = await this.store(createReadStream(source, { highWaterMark: MIB }));
     if (path !== undefined) yield { path, entry: source };
