@@ -4,8 +4,9 @@
  */
 import { sum } from '../../src/base/helpers/lists';
 import { MIB } from '../../src/base/helpers/sizes';
-import type { Failure } from '../../src/etcd/client';
+import type { Failure, TlsOptions } from '../../src/etcd/client';
 import { rpcOf, type WireTap } from '../../src/etcd/client/wireTap';
+import type { TlsPaths } from './targets/memberSetup';
 
 export type Message = Readonly<Record<string, unknown>>;
 
@@ -29,6 +30,8 @@ export interface Program {
   readonly command: string;
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
+  /** The variables of `environment` that the user wrote with placeholders. Default none. */
+  readonly variableTemplates?: readonly Template[] | undefined;
   /** It is created if missing. Default: that of this process. */
   readonly workingDirectory?: string | undefined;
   /** Set if the user wrote the command. Any part of it may be secret, so reports only name it. */
@@ -75,6 +78,11 @@ export interface RecordedCompanion extends RecordedProcess {
   readonly ready: Program | undefined;
 }
 
+export interface RecordedTls extends Pick<TlsOptions, 'certChain' | 'privateKey'> {
+  /** Set if the run made the members' certificates, as a script then must. */
+  readonly paths?: TlsPaths | undefined;
+}
+
 const MESSAGES_MAX = 4_000;
 const BYTES_MAX = 16 * MIB;
 
@@ -88,6 +96,8 @@ export class Transcript {
   readonly companions: RecordedCompanion[] = [];
   /** Whether each member starts after the one before listens, and what then sets up the store. */
   startup: { readonly isOneByOne?: boolean; readonly init?: Program | undefined } = {};
+  /** How clients connect, if not in plain text. */
+  tls: RecordedTls | undefined;
   readonly calls = new Set<RecordedCall>();
   readonly actions: RecordedAction[] = [];
   /** When the record ended, and what the test used then. Times are those of `performance`. */

@@ -76,7 +76,8 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
     script?.variables?.length &&
       escapeMarkdown(
         `It reads ${listed(script.variables)} from its environment. Set them as in the test: ` +
-          'a command or a file as the cluster file has it, with its placeholders.',
+          'a field of the cluster file as its text, with its placeholders, and a certificate or ' +
+          'its key as PEM.',
       ),
     script?.text &&
       script.run &&

@@ -101,12 +101,8 @@ export interface DataLocation {
   readonly token: string;
 }
 
-export interface MemberProgram extends Pick<PlacedMember, 'ready' | 'init'> {
-  readonly command: string;
-  readonly argv: readonly string[];
+export interface MemberProgram extends Program, Pick<PlacedMember, 'ready' | 'init'> {
   readonly stopSignal?: NodeJS.Signals;
-  readonly workingDirectory?: string;
-  readonly template?: Program['template'];
   readonly files?: MemberFiles | undefined;
   /** The same files as they are written in the cluster file, for a script. */
   readonly templates?: readonly FileTemplate[];

@@ -4,13 +4,14 @@ import { dirname, join, resolve } from 'node:path';
 import type { Script } from '../../../reports/result/runReport';
 import { shellWord } from '../../../src/base/helpers/shell';
 import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
+import { readClientTls } from '../../cluster/targets/clusterFile/clientTls';
 import { readClusterFile } from '../../cluster/targets/clusterFile/clusterFile';
 import { quotedAfter } from '../../cluster/targets/clusterFile/shellQuoting';
 import { scriptTextOf } from '../../cluster/targets/clusterFile/template';
 import { findBinary } from '../../cluster/targets/processes/etcdProcess';
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import type { Environment } from '../../cluster/targets/processes/programEnvironment';
-import { commandVariable, fileVariable } from './programs';
+import { certificateVariables, commandVariable, fileVariable } from './programs';
 
 export interface Builds {
   readonly target: TargetChoice;
@@ -31,13 +32,20 @@ function variablesOf(file: string): Environment {
   const command = scriptTextOf(document.command);
   const quotedHere = (_: string, at: number): string => quotedAfter(command.slice(0, at), here);
   const files = Object.entries(document.files).map(
-    ([name, text]) => [fileVariable(name), text.replaceAll('{here}', () => here)] as const,
+    ([name, text]) => [fileVariable(name), text] as const,
+  );
+  const texts = [...Object.entries(document.environment), ...files].map(
+    ([name, text]) => [name, text.replaceAll('{here}', () => here)] as const,
   );
   return {
-    ...document.environment,
-    ...Object.fromEntries(files),
+    ...Object.fromEntries(texts),
+    ...certificateVariables(readClientTls(file, document)),
     [commandVariable('command')]: command.replaceAll('{here}', quotedHere),
   };
+}
+
+function usesTls({ file, clientTls }: TargetChoice & { readonly kind: 'cluster' }): boolean {
+  return (clientTls ?? readClientTls(file, readClusterFile(file))) !== undefined;
 }
 
 /** Returns how a script for the target runs on the control, or else why it cannot. */
@@ -58,12 +66,14 @@ export function launchOf(script: Script, { target, baseline }: Builds): Launch |
   const takesCommand = script.variables?.includes(commandVariable('command'));
   if (baseline.kind !== 'cluster' || target.kind !== 'cluster' || !takesCommand)
     return 'it cannot start the baseline';
+  if (usesTls(baseline) !== usesTls(target)) return 'only one of the two builds uses TLS';
   const cleared = Object.keys(variablesOf(target.file)).map((name) => [name, ''] as const);
   return {
     environment: {
       ...Object.fromEntries(cleared),
       ...variablesOf(baseline.file),
       ...baseline.environment,
+      ...certificateVariables(baseline.clientTls),
     },
   };
 }

@@ -71,15 +71,33 @@ signal() {
   rm "$DIR/$1.member"
 }
 
+# One self-signed certificate serves as the CA, and as that of each member.
+make_certificates() {
+  run "$DIR" openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=member -keyout .keyFile \
+    -out .certFile -addext subjectAltName=IP:127.0.0.1,DNS:localhost &&
+    cp "$DIR/.certFile" "$DIR/.caFile" || give_up 'openssl could not make a certificate'
+}
+# use_tls [CERTIFICATE KEY]: clients do not verify the members, which this script starts itself.
+use_tls() {
+  export -n CLIENT_CERT CLIENT_KEY
+  [ "$CONTROL" ] || scheme=https
+  [[ $1 && ! $CONTROL ]] || return
+  (umask 077 && printf '%s\n' "$@" >"$DIR/.client")
+  identity=(--cert "$DIR/.client" --key "$DIR/.client")
+}
+
 # request MEMBER ARGUMENT...: prints the response. The caller may set `token` and `seconds`.
 request() {
   local port=$1_client limit=${seconds:-60}
   if [ "$CLIENT" = curl ]; then
-    printf %s "$3" | curl -q -sN --noproxy '*' -m "$limit" -H Expect: -H "Authorization: $token" \
-      --data-binary @- "http://127.0.0.1:${!port}/v3/$2" || echo 'no response'
+    printf %s "$3" | curl -q -sNk --http1.1 --noproxy '*' -m "$limit" "${identity[@]}" -H Expect: \
+      -H "Authorization: $token" --data-binary @- "$scheme://127.0.0.1:${!port}/v3/$2" ||
+      echo 'no response'
     return
   fi
-  local run=(etcdctl "--endpoints=127.0.0.1:${!port}" "--command-timeout=${limit}s" -w json)
+  local run=(etcdctl "--endpoints=$scheme://127.0.0.1:${!port}" "--command-timeout=${limit}s")
+  run+=(-w json "${identity[@]}")
+  [ $scheme = http ] || run+=(--insecure-transport=false --insecure-skip-tls-verify)
   # etcdctl prints nothing for a watch without events.
   [ "$2" = watch ] && echo '{}'
   if [ "$2" = txn ]; then printf '%s\n' "${@:3}" | "${run[@]}" txn; else "${run[@]}" "${@:2}"; fi \
@@ -126,13 +144,21 @@ cancel() {
 open() { mkfifo "$DIR/$1.in"; in_group "$1.job" connect "$@" >"$DIR/$1.out"; }
 connect() {
   local port=$2_client
-  exec 3<>"/dev/tcp/127.0.0.1/${!port}"
-  # With HTTP/1.0 and a body that never ends, the gateway responds while it still reads.
-  printf '%s\r\n' "POST /v3/$3 HTTP/1.0" 'Host: 127.0.0.1' ${token:+"Authorization: $token"} \
-    'Content-Length: 1000000000' '' >&3
-  { cat >&3; cat >/dev/null; } 0<>"$DIR/$1.in" &
-  cat <&3
+  if [ $scheme = http ]; then
+    exec 3<>"/dev/tcp/127.0.0.1/${!port}"
+    post "$@" >&3 &
+    cat <&3
+  else
+    openssl s_client -quiet -connect "127.0.0.1:${!port}" "${identity[@]/#--/-}" \
+      < <(post "$@") 2>/dev/null
+  fi
   echo 'the stream has ended'
+}
+# With HTTP/1.0 and a body that never ends, the gateway responds while it still reads.
+post() {
+  printf '%s\r\n' "POST /v3/$3 HTTP/1.0" 'Host: 127.0.0.1' ${token:+"Authorization: $token"} \
+    'Content-Length: 1000000000' ''
+  { cat; cat >/dev/null; } 0<>"$DIR/$1.in"
 }
 # write NUMBER REQUEST...: sends requests on a stream, and waits a while for a response.
 write() {
@@ -293,6 +319,7 @@ clean_up() {
 shopt -s nullglob
 tested=$BINARY
 BINARY=${1:-$BINARY} token='' seconds='' enough='' response='' was_ready='' doubts='' missing=''
+scheme=http identity=()
 unset is_defect is_correct
 [[ $BINARY = [^/]*/* ]] && BINARY=$PWD/$BINARY
 for name in $NEEDS; do [ "${!name+set}" ] || missing+=" $name"; done

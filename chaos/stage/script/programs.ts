@@ -6,8 +6,15 @@ import { quotedAfter } from '../../cluster/targets/clusterFile/shellQuoting';
 import {
   isStoreVariable,
   withoutNamedVariables,
+  type Environment,
 } from '../../cluster/targets/processes/programEnvironment';
-import type { FileTemplate, Program, RecordedCompanion, Template } from '../../cluster/transcript';
+import type {
+  FileTemplate,
+  Program,
+  RecordedCompanion,
+  RecordedTls,
+  Template,
+} from '../../cluster/transcript';
 import { identifier, isReserved, type Variables } from './variables';
 
 const BINARY = '"$BINARY"';
@@ -24,6 +31,9 @@ export function binaryOf({ command, argv }: Program): string {
 export function programWords(program: Program, variables: Variables, isStore = false): string {
   const { command, argv, environment, workingDirectory = '.', template } = program;
   const settings = Object.entries(environment).map(([name, value]) => {
+    const written = program.variableTemplates?.find((one) => one.name === name);
+    if (written)
+      return `${variables.word(`${name}=`)}"$(fill ${templateWords(name, written, variables)})"`;
     const setting = `${name}=${value}`;
     if (withoutSecrets(setting) === setting) return variables.word(setting);
     return `${variables.word(`${name}=`)}"${variables.input(name, value)}"`;
@@ -81,6 +91,22 @@ function templateWords(variable: string, { text, values }: Template, variables: 
 export function configureLine(file: FileTemplate, variables: Variables): string {
   const words = templateWords(fileVariable(file.name), file, variables);
   return `configure ${variables.word(file.path)} ${words}`;
+}
+
+/** The variables that hold a client's certificate and its key, as PEM. */
+export function certificateVariables({ certChain, privateKey }: RecordedTls = {}): Environment {
+  if (certChain === undefined || privateKey === undefined) return {};
+  return { CLIENT_CERT: String(certChain), CLIENT_KEY: String(privateKey) };
+}
+
+/** No script holds a key. It makes those of the run anew, and reads the user's from variables. */
+export function tlsLines(tls: RecordedTls, variables: Variables): string[] {
+  const inputs = Object.entries(certificateVariables(tls)).map(
+    ([name, text]) => `"${variables.input(name, text)}"`,
+  );
+  const paths = Object.entries({ ...tls.paths });
+  for (const [name, path] of paths) variables.define(path, `$DIR/.${name}`);
+  return [...(paths.length > 0 ? ['make_certificates'] : []), ['use_tls', ...inputs].join(' ')];
 }
 
 export function companionLines(companion: RecordedCompanion, variables: Variables): string[] {

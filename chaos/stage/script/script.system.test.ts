@@ -10,6 +10,7 @@ import { AuthService } from '../../../src/api';
 import { op } from '../../../src/history';
 import { Stage } from '..';
 import { Listener } from '../../suites/fixed/watches/listener';
+import { makeCertificates } from '../../cluster/targets/certificates';
 import { makeTarget, type TargetChoice } from '../../cluster/targets/makeTarget';
 import { launchOf, type Launch } from './control';
 import { correctEvents, correctOutput } from './correct';
@@ -35,8 +36,9 @@ async function outcomeOf(script: Script, step: RegExp | string = '', replacement
   return run?.outcome;
 }
 
-const hasTools = ['etcd', 'etcdctl', 'curl'].every((name) => !spawnSync(name, ['--help']).error);
-if (!hasTools) it.todo('skipped: needs etcd, etcdctl and curl');
+const tools = ['etcd', 'etcdctl', 'curl', 'openssl'];
+const hasTools = tools.every((name) => !spawnSync(name, ['--help']).error);
+if (!hasTools) it.todo(`skipped: needs ${tools.join(', ')}`);
 
 for (const kind of hasTools ? (['etcd', 'reference'] as const) : []) {
   it(`repeats requests, a restart and a watch on ${kind}, and keeps text as text`, async () => {
@@ -160,6 +162,16 @@ describe('a script for etcd', () => {
     return scriptOf(stage.cluster.transcript, { sinceMs });
   }
 
+  async function scriptOfWatch(target: TargetChoice, memberCount = 1): Promise<Script> {
+    await using stage = await open(target, memberCount);
+    await stage.done(stage.client.put({ key: 'a', value: '1' }));
+    const sinceMs = performance.now();
+    using listener = new Listener(stage);
+    listener.stream.create({ key: 'a', revision: 2 });
+    await listener.untilOrIdle(() => listener.messages.some(({ key }) => key === 'a'));
+    return scriptOf(stage.cluster.transcript, { sinceMs });
+  }
+
   it('needs no proxies between members', async () => {
     const samePorts = process.platform === 'linux';
     expect(await outcomeOf(await scriptFor({ command: MEMBER, samePorts }))).toBe('reproduced');
@@ -188,6 +200,45 @@ describe('a script for etcd', () => {
     const sinceMs = performance.now();
     await stage.done(stage.client.range({ key: 'a' }));
     expect(scriptOf(stage.cluster.transcript, { sinceMs }).whyNone).toContain('race');
+  });
+
+  it('expands the placeholders of variables, which it reads from its own', async () => {
+    const script = await scriptFor({
+      command: `[ "$SEED" = Zq7-seed-{name} ] && exec ${MEMBER.replace(/--listen-client\S+ \S+/, '')}`,
+      environment: { ETCD_LISTEN_CLIENT_URLS: 'http://{host}:{port}', SEED: 'Zq7-seed-{name}' },
+    });
+    expect(JSON.stringify(script)).not.toContain('Zq7');
+    expect(await outcomeOf(script)).toBe('reproduced');
+  });
+
+  it.each([
+    ['curl', ''],
+    ['etcdctl', '--enable-grpc-gateway=false'],
+  ])('reaches a store that demands a certificate with %s, and holds no key', async (tool, flag) => {
+    const { ca, cert, key, client } = makeCertificates(Date.now(), 'client');
+    const files = { ca, cert, key, clientCert: client!.cert, clientKey: client!.key };
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
+    const command = `${MEMBER.replaceAll('client-urls http', '$&s')} ${flag} --client-cert-auth \
+      --cert-file {here}/cert --key-file {here}/key --trusted-ca-file {here}/ca`;
+    const fields = { command, cluster, cacert: 'ca', cert: 'clientCert', key: 'clientKey' };
+    const target = { kind: 'cluster', file: join(directory, 'tls.yaml') } as const;
+    writeFileSync(target.file, JSON.stringify(fields));
+    const script = await scriptOfWatch(target);
+    expect(script).toMatchObject({
+      client: tool,
+      variables: expect.arrayContaining(['CLIENT_KEY']),
+    });
+    expect(JSON.stringify(script)).not.toContain(client!.key.split('\n')[1]);
+    expect(await outcomeOf(script)).toBe('reproduced');
+    // The control serves no TLS.
+    const launch = launchOf(script, { target, baseline: { kind: 'etcd', runtime: 'process' } });
+    expect((await runScript(script, undefined, launch as Launch))?.outcome).toBe('reproduced');
+  });
+
+  it('makes new certificates in place of those of the run', async () => {
+    const script = await scriptOfWatch({ kind: 'etcd', runtime: 'process', tls: true }, 2);
+    expect(script.text).not.toMatch(/PRIVATE KEY|member-key/);
+    expect(await outcomeOf(script)).toBe('reproduced');
   });
 
   it('sets up what a cluster file describes, and reads its secrets from variables', async () => {

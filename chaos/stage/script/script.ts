@@ -21,7 +21,7 @@ import {
 } from '../../cluster/targets/processes/programEnvironment';
 import { etcdctlWords, leaseWord, NotExpressible } from './etcdctl';
 import { gatewayPath, gatewayValue } from '../../../src/etcd/client/gateway';
-import { binaryOf, companionLines, configureLine, programWords } from './programs';
+import { binaryOf, companionLines, configureLine, programWords, tlsLines } from './programs';
 import {
   isRead,
   isServed,
@@ -168,7 +168,8 @@ class Writer {
 
   private writeSteps(): void {
     const { steps, lines, variables } = this;
-    const { members, companions, startup } = this.transcript;
+    const { members, companions, startup, tls } = this.transcript;
+    if (tls) lines.push(...tlsLines(tls, variables));
     lines.push(...companions.flatMap((companion) => companionLines(companion, variables)));
     for (const [i, step] of steps.entries()) {
       this.advanceTo(step.atMs);

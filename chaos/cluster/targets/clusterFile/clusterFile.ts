@@ -28,6 +28,7 @@ import {
   type ClusterDocument,
   type RunningDocument,
 } from './document';
+import { expandEnvironment } from './environment';
 import { ClusterFileError, type CommandText } from './fieldReader';
 import { assertClusterFits, assertContentFits, clusterLimits } from './limits';
 import { clientUrlOf, programOf, validatePrograms } from './programs';
@@ -111,9 +112,11 @@ function contentOf(file: string): unknown {
 /** Expands all templates once, so that a misspelled placeholder is reported before any start. */
 function validateTemplates(document: ClusterDocument): void {
   validatePrograms(document);
-  for (const { name, command: startCommand, prepare, ready } of document.companions) {
+  for (const { name, command: startCommand, prepare, ready, environment } of document.companions) {
+    const variables = { port: 1, data: '/data', here: '/', name };
+    expandEnvironment(environment, variables);
     for (const text of [startCommand, prepare, ready]) {
-      if (text !== undefined) expandCommand(text, { port: 1, data: '/data', here: '/', name });
+      if (text !== undefined) expandCommand(text, variables);
     }
   }
 }
@@ -137,7 +140,6 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     throw new ClusterFileError(`${options.file}: describes a running store, not how to start one`);
   const document = options.triesAlone ? withOneMember(written) : written;
   const { companions, members, name, readySeconds } = document;
-  const environment = { ...document.environment, ...options.environment };
   const { file, directory, disks, diskBytes, fakeClock, fileCalls, messages } = options;
   const forFaults = { disks, diskBytes, fakeClock, fileCalls, messages };
   const fileDirectory = dirname(resolve(file));
@@ -149,7 +151,6 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     directory,
     readyLimitMs: readySeconds * 1_000,
     memberCount: members,
-    environment,
     partitions: document.hasProxies,
     helpers: Object.fromEntries(
       Object.entries(document.helpers).map(([kind, { count }]) => [kind, { count }]),
@@ -164,7 +165,7 @@ export function clusterFromFile(options: ClusterFileOptions): Cluster {
     leaderHint: '`leader: false`, if this store has none',
     listedFlags: document.flags,
     programOf: (place) =>
-      programOf({ ...document, environment }, fileDirectory, place, options.flags),
+      programOf(document, fileDirectory, place, options.flags, options.environment),
     clientUrlOf: (location) => clientUrlOf(document, location, tls !== undefined),
     companions: companions.length > 0 ? { documents: companions, here: fileDirectory } : undefined,
   });

@@ -21,6 +21,7 @@ import { fileTail, MemberProcess } from '../processes/memberProcess';
 import { UnitGroup, type UnitAction } from '../memberUnit';
 import { forgetDirectory, rememberDirectory } from '../processes/processRegistry';
 import type { CompanionDocument } from './document';
+import { expandEnvironment } from './environment';
 import type { CommandText } from './fieldReader';
 import { expandScript, expandTemplate, templateOf, type Variables } from './template';
 import { programEnvironment, withNamedVariables } from '../processes/programEnvironment';
@@ -99,7 +100,7 @@ export class RunningCompanions extends UnitGroup implements Companions {
         marker: dataDirectory,
         workingDirectory: dataDirectory,
         ...expandCommand(document.command, variables),
-        environment: document.environment,
+        ...expandEnvironment(document.environment, variables),
         stopSignal: document.stopSignal,
       });
       return { document, unit, port, variables, logFile };
@@ -129,11 +130,12 @@ export class RunningCompanions extends UnitGroup implements Companions {
   /** Describes the companions for a script, which starts them without proxies. */
   recorded(): readonly RecordedCompanion[] {
     return this.entries.map(({ document, port, variables }) => {
-      const { name, environment, command, prepare, ready } = document;
+      const { name, command, prepare, ready } = document;
+      const settings = expandEnvironment(document.environment, variables);
       const workingDirectory = String(variables['data']);
       const programOf = (field: string, text: CommandText): Program => {
         const template = templateOf(`${name} ${field}`, text, variables);
-        return { ...expandCommand(text, variables), template, environment, workingDirectory };
+        return { ...expandCommand(text, variables), ...settings, template, workingDirectory };
       };
       const proxies = this.routes.filter(({ to }) => to === name).map(({ proxyPort }) => proxyPort);
       return {
@@ -213,16 +215,13 @@ export class RunningCompanions extends UnitGroup implements Companions {
 }
 
 /** Runs a command, appending its output to the log, and returns its exit code. */
-async function run(
-  text: CommandText,
-  { document, unit, variables, logFile }: Companion,
-): Promise<number> {
+async function run(text: CommandText, { unit, variables, logFile }: Companion): Promise<number> {
   const { command, argv } = expandCommand(text, variables);
   const log = openSync(logFile, 'a');
   // While the companion runs, its own process supervises the log.
   const supervision = unit.state === 'down' ? superviseLog(logFile) : undefined;
   try {
-    const env = programEnvironment(document.environment);
+    const env = programEnvironment(unit.environment);
     const options = { outputTo: log, cwd: String(variables['data']), env };
     const { exit, error } = await runProgram(command, argv, options);
     if (error) throw error;

@@ -6,9 +6,10 @@ import { programOutput } from '../../../../src/base/runtime/runProgram';
 import type { Address, NamedPorts } from '../addresses';
 import type { MemberProgram, Placement } from '../clusterOptions';
 import { rolesOf, setupOf, type MemberLocation } from '../memberSetup';
-import { programEnvironment } from '../processes/programEnvironment';
+import { programEnvironment, type Environment } from '../processes/programEnvironment';
 import { expandCommand } from './companions';
 import { FLAGS_PLACEHOLDER, type ClusterDocument } from './document';
+import { expandEnvironment } from './environment';
 import { type CommandText } from './fieldReader';
 import { expandTemplate, templateOf, type Variables } from './template';
 
@@ -65,23 +66,31 @@ function withFlags(command: CommandText, flags: readonly string[]): CommandText 
   return command.flatMap((word) => (word === FLAGS_PLACEHOLDER ? flags : word));
 }
 
-/** Builds the program of a member or helper. `here` is the directory of the cluster file. */
+/**
+ * Builds the program of a member or helper. `here` is the directory of the cluster file. The
+ * `overrides` of its environment are no part of the file, so they have no placeholders.
+ */
 export function programOf(
   document: ClusterDocument,
   here: string,
   place: Placement,
   flags: readonly string[] = [],
+  overrides: Environment = {},
 ): MemberProgram {
   const { own } = place;
   const variables = variablesOf(document, here, place);
   const helper = own.helper === undefined ? undefined : document.helpers[own.helper];
   const { command, stopSignal, files } = helper ?? document;
-  const { environment } = document;
+  const written = Object.entries(document.environment).filter(
+    ([name]) => !Object.hasOwn(overrides, name),
+  );
+  const expanded = expandEnvironment(Object.fromEntries(written), variables);
+  const settings = { ...expanded, environment: { ...expanded.environment, ...overrides } };
   const workingDirectory = String(variables['data']);
   const runnerOf = (text: CommandText | undefined) => {
     if (text === undefined) return undefined;
     const { command: program, argv } = expandCommand(text, variables);
-    const env = programEnvironment(environment);
+    const env = programEnvironment(settings.environment);
     const options = { cwd: workingDirectory, env, limitMs: document.readySeconds * 1_000 };
     return () => programOutput(program, argv, { ...options, killSignal: 'SIGKILL' });
   };
@@ -98,6 +107,7 @@ export function programOf(
       flags: expandTemplate(flags.join(' '), variables),
       ...variables,
     }),
+    ...settings,
     stopSignal,
     workingDirectory,
     files: () => Object.fromEntries(contents),
@@ -110,7 +120,7 @@ export function programOf(
         : {
             ...expandCommand(document.init, variables),
             template: templateOf('init', document.init, variables),
-            environment,
+            ...settings,
             workingDirectory,
           },
   };

@@ -18,7 +18,7 @@ export class TemplateError extends Error {}
 /** Bundled cluster files, which can be named without a path: `cluster:kine-sqlite`. */
 export const STORES_FOLDER = join(packageDirectory(), 'chaos', 'stores');
 
-const PLACEHOLDER = /(\$?)\{([A-Za-z][\w.-]*)\}/g;
+export const PLACEHOLDER = /(\$?)\{([A-Za-z][\w.-]*)\}/g;
 
 /** Expands the placeholders in `text`. @throws TemplateError if one of them is unknown. */
 export function expandTemplate(text: string, variables: Variables): string {

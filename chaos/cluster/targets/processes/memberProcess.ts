@@ -111,7 +111,8 @@ export class MemberProcess extends MemberUnit {
 
   private async spawn(): Promise<void> {
     const { environment } = this;
-    const { name, marker, logFile, gate, workingDirectory, template } = this.options;
+    const { name, marker, logFile, gate, workingDirectory, template, variableTemplates } =
+      this.options;
     const [command = '', ...argv] = [...(gate?.prefix() ?? []), this.command, ...this.argv];
     const program = {
       command: this.command,
@@ -119,6 +120,7 @@ export class MemberProcess extends MemberUnit {
       environment,
       workingDirectory,
       template,
+      variableTemplates,
     };
     this.options.onAction?.({ type: 'start', program });
     if (workingDirectory !== undefined) mkdirSync(workingDirectory, { recursive: true });

@@ -108,8 +108,8 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
     await running.startAll(wait, oneByOne);
     await untilReady(running, wait, leaderHint);
     const { programOf, api, access } = this.options;
-    if (programOf !== undefined && api === undefined && access?.tls === undefined) {
-      this.hasGateway ??= servesGateway(running.members()[0]!.clientUrl);
+    if (programOf !== undefined && api === undefined) {
+      this.hasGateway ??= servesGateway(running.members()[0]!.clientUrl, access?.tls);
       running.transcript!.hasGateway = await this.hasGateway;
     }
     if (running.versions === undefined) return;
@@ -207,7 +207,12 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       transcript.members.push({ ...place, files: fromFile?.templates ?? [], isHelper });
       if (own.index === 0 && !isHelper)
         transcript.startup = { isOneByOne: options.oneByOne === true, init: fromFile?.initProgram };
-      const texts = [...(fromFile?.argv ?? argv), ...contents.values()];
+      const { environment = {} } = fromFile ?? options;
+      const texts = [
+        ...(fromFile?.argv ?? argv),
+        ...contents.values(),
+        ...Object.values(environment),
+      ];
       if (usesSocks(own, texts)) transcript.endAt('a SOCKS proxy');
       unit = new MemberProcess({
         ...(fromFile ?? { command, argv }),
@@ -217,7 +222,7 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
         name,
         marker: dataDirectory,
         logFile: join(directory, `${name}.log`),
-        environment: { ...options.environment, ...(clockFile ? clockEnvironment(clockFile) : {}) },
+        environment: { ...environment, ...(clockFile ? clockEnvironment(clockFile) : {}) },
       });
       return {
         name,
@@ -253,7 +258,7 @@ function programIn(other: Cluster, place: Placement, layout: ProcessLayout): Pro
     throw new TargetError('notCapable', 'only processes can change their build');
   const { command, argvPrefix = [], programOf, environment = {} } = other.options;
   const argv = [...argvPrefix, ...etcdFlags(place.setup, other.options, layout)];
-  return { command, argv, ...programOf?.(place), environment };
+  return { command, argv, environment, ...programOf?.(place) };
 }
 
 /** Returns each port of a member by its use, followed by the port of its proxy. */
@@ -272,14 +277,15 @@ function portsOf({ clientPort, peerPort, ports, advertised }: MemberLocation) {
 /** Tells the transcript about the companions, and what a script could not set up. */
 function describeIn(
   { transcript, tls, companions }: ProcessLayout,
-  { versions, fillData, api, init, access }: ProcessClusterOptions,
+  { versions, fillData, api, init, access, certifiedUser, authority }: ProcessClusterOptions,
 ): void {
+  transcript.tls = tls ? { paths: tls.paths } : access?.tls;
   if (companions !== undefined) {
     transcript.companions.push(...companions.recorded());
     companions.onFault = () => transcript.endAt('a fault of a companion');
   }
   const obstacles = {
-    TLS: tls ?? access?.tls,
+    'certificates of its own': certifiedUser ?? authority,
     'a function that sets up the store': init,
     'two versions': versions,
     'existing data': fillData,
