@@ -115,6 +115,25 @@ it.each([
   expect(results).toMatchObject([{ id: 'situations/one', verdict }]);
 });
 
+it.each([
+  ['always', ['A', 'A'], { A: 'restart' }],
+  ['now and then', ['A', '', '', 'A'], { A: 'restart' }],
+  ['once', ['A', '', '', '', '', ''], { A: undefined }],
+  ['once, and then in another way', ['A', ...'BBBBB'], { A: undefined, B: 'restart' }],
+])('a basic test that fails %s leads only with what recurs', async (_, titles, expected) => {
+  const queue = [...titles];
+  const run = (): Promise<TestVerdict> => {
+    const title = queue.shift()!;
+    const findings = [{ finding: { ...staleFinding, title, breaks: 'restart' }, lines: [] }];
+    return Promise.resolve(title ? { ...violation('a', 'b'), findings } : pass({ keys: 1 }));
+  };
+  const results = await runAll([situation(run, { tags: ['basic'] })]);
+  expect(results.map(({ finding }) => [finding!.title, finding!.breaks])).toEqual(
+    Object.entries(expected),
+  );
+  expect(results[0]!.evidence.counts).toMatchObject({ played: titles.length });
+});
+
 describe('a scripted test', () => {
   it('runs five times if it passes, and closes every cluster', async () => {
     let ended = 0;

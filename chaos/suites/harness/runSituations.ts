@@ -18,6 +18,7 @@ import { clusterOptionsOf, hasTag, type RunTestOptions } from '../../stage';
 import { unsupportedReason, type Cluster } from '../../cluster/targets/target';
 import { checkOf, needsMinutes, type Situation } from './situation';
 import {
+  awaitsRepeat,
   hasFailed,
   hasPassed,
   hasSeenNothing,
@@ -176,7 +177,7 @@ export class SituationJobs {
       // A long test mostly waits, and must not keep the short ones from their turn.
       part: hasTag(test, 'search') ? 'crashes' : needsMinutes(test) ? test.name : 'situations',
       isFirstSlice,
-      isBasic: hasTag(test, 'basic') && !this.history.has(test),
+      isBasic: hasTag(test, 'basic') && (!isRerun || awaitsRepeat(this.runsOf(test))),
       seconds: test.seconds,
       // A long test that ran again only after all others would leave the machine idle at the end.
       ...(!this.hasTimeLimit && kind === 'fixed' && { priority: test.seconds }),
@@ -241,7 +242,11 @@ export class SituationJobs {
   private queueNextRun(test: Situation): void {
     const runs = this.runsOf(test);
     const isLeftToTrial = this.isCompared && runs.some(hasFailed);
-    if (this.isInDoubt(test) || (needsAnotherRun(test, runs) && !isLeftToTrial))
+    if (
+      this.isInDoubt(test) ||
+      awaitsRepeat(runs) ||
+      (needsAnotherRun(test, runs) && !isLeftToTrial)
+    )
       return this.queue(test, 'fixed');
     // A comparison finds more with generated cases than with the same tests again.
     const isWorthRepeating =

@@ -15,6 +15,11 @@ import {
   withSteps,
 } from '../../../reports';
 import { firstResult, groupBy, sum } from '../../../src/base/helpers/lists';
+import {
+  confirmationStateOf,
+  proofs,
+  type ConfirmationState,
+} from '../../plans/triage/confirmation';
 import type { ProvenFinding } from '../../stage';
 import { checkOf, type Situation } from './situation';
 import type { SituationRun } from './situationRun';
@@ -88,8 +93,29 @@ interface Occurrence extends ProvenFinding {
   readonly run: SituationRun;
 }
 
-function defectOf({ signature, traits = [] }: Finding): string {
-  return [signature, ...traits].join(' ');
+/** The sections of a basic test share its signature, and only their titles tell them apart. */
+function defectOf({ signature, traits = [], breaks, title }: Finding): string {
+  return [signature, ...traits, ...(breaks ? [title] : [])].join(' ');
+}
+
+function confirmationOf(finding: Finding, runs: readonly SituationRun[]): ConfirmationState {
+  const hasIt = runs.map(({ failures }) =>
+    failures.some((one) => defectOf(one.finding) === defectOf(finding)),
+  );
+  return confirmationStateOf(proofs.once, hasIt.slice(hasIt.indexOf(true) + 1));
+}
+
+/** Whether a basic failure needs another run, to show that it is the rule and no exception. */
+export function awaitsRepeat(runs: readonly SituationRun[]): boolean {
+  return runs
+    .flatMap(({ failures }) => failures)
+    .some(({ finding }) => finding.breaks && confirmationOf(finding, runs) === 'again');
+}
+
+/** A basic failure leads the report and explains others only once it has recurred. */
+function asConfirmed(finding: Finding, runs: readonly SituationRun[]): Finding {
+  const { breaks, ...ordinary } = finding;
+  return breaks && confirmationOf(finding, runs) === 'confirmed' ? finding : ordinary;
 }
 
 /** Returns a crash from the same test run that may have caused this finding, if any. */
@@ -115,7 +141,7 @@ function failuresOf(situation: Situation, runs: readonly SituationRun[]): readon
     const evidence = { seconds: secondsOf(runs), counts };
     const cause = causeOf(example);
     return {
-      ...failed(resultName, evidence, finding, {
+      ...failed(resultName, evidence, asConfirmed(finding, runs), {
         title: finding.observed,
         ...withSteps(lines),
         script,
