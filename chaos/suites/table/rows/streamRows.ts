@@ -28,10 +28,14 @@ function streaming(run: RowDefinition['run']): RowDefinition['run'] {
     });
     const innerChunks = ctx.settings.calls
       ?.filter(({ rpc }) => rpc === 'RangeStream')
-      .flatMap(({ messages }) => messages.slice(0, -1) as RangeStreamResponse[]);
+      .flatMap(({ messages }) =>
+        (messages as RangeStreamResponse[]).filter(
+          ({ rangeResponse }, i) => i < messages.length - 1 || rangeResponse?.more,
+        ),
+      );
     assertThat(
       !innerChunks?.some(({ rangeResponse }) => !rangeResponse?.kvs.length),
-      'a chunk before the last one has no objects, which fails a list of Kubernetes',
+      'a chunk has no objects although more follow, which fails a list of Kubernetes',
     );
   };
 }
@@ -59,8 +63,10 @@ export const streamRows: RowDefinitions = {
           await ctx.write('n8=2');
           await ctx.remove('n9');
           for (const options of [{}, { revision }]) await ctx.served(stream(ctx, options));
-          for (const limit of [OBJECT_COUNT / 2, OBJECT_COUNT - 1, OBJECT_COUNT])
-            await ctx.served(stream(ctx, { key: `${ctx.key}n0\0`, limit, revision }));
+          // A page may end just where a chunk does.
+          for (let limit = 0; limit <= OBJECT_COUNT; limit++)
+            for (const key of [ctx.key, `${ctx.key}n0\0`])
+              await ctx.served(stream(ctx, { key, limit, revision }));
         }),
       },
       'RangeStream: a future revision is rejected': {
