@@ -191,6 +191,13 @@ const plants: Readonly<Record<string, string | Alteration>> = {
   delete: changing('KV.Txn DeleteRangeRequest.key', longer),
   'delete: a conflict returns the current object': 'KV.Txn ignores TxnRequest.failure',
   'delete: a deleted object is not found': IGNORES_GUARD,
+  'update and delete without a failure branch (since 1.38)': IGNORES_GUARD,
+  'a conflict without a failure branch has the revision of its cause (since 1.38)': () => ({
+    onResponse: (response) => {
+      if (response['succeeded'] === false) Object.assign(response['header']!, { revision: 1n });
+    },
+  }),
+  'a watch of compact_rev_key has the compacted revision': 'Watch.Watch drops Event.kv.value',
   'in the order of bytes': changing('KV.Range RangeRequest.sort_target', () => 2),
   'one namespace, beside others with a similar name': changing(
     'KV.Range RangeRequest.range_end',
