@@ -84,7 +84,8 @@ export function plans(scope: Scope, mayBeLong = true): fc.Arbitrary<Plan> {
 /** Whether the profile, the store's flags and the safety of a live cluster allow a feature. */
 export function suits(name: FeatureName, scope: Omit<Scope, 'features'>): boolean {
   const { isSafe, isForKubernetes, flags: purposes = [] } = features[name];
-  if ((scope.isLive && !isSafe) || (scope.isKubernetes && !isForKubernetes)) return false;
+  const isInProfile = scope.isKubernetes ? isForKubernetes : isForKubernetes !== 'only';
+  if ((scope.isLive && !isSafe) || !isInProfile) return false;
   if (name === 'tls') return scope.flags.tls.length > 0;
   return purposes.every((purpose) => scope.flags[purpose].length > 0);
 }

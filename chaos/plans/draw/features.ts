@@ -45,8 +45,8 @@ export interface Feature {
   readonly sample?: RequestStep;
   /** Whether the feature cannot harm a live cluster. Default false. */
   readonly isSafe?: boolean;
-  /** Whether a store for Kubernetes must have it. Default false. */
-  readonly isForKubernetes?: boolean;
+  /** Whether a store for Kubernetes must have it, and if no other store. Default false. */
+  readonly isForKubernetes?: boolean | 'only';
   /** `low`: it is quick and hinders no other feature. `peers`: it needs several members. */
   readonly cost?: 'low' | 'peers';
   /** An earlier feature in whose cases this one is not drawn. */
@@ -203,6 +203,13 @@ export const features = tableOf({
     needs: ['compaction'],
     isForKubernetes: true,
     steps: ({ isKubernetes }) => singly(isKubernetes ? drawn.objectCompactions : drawn.compactions),
+  },
+  claims: {
+    cost: 'low',
+    needs: ['compaction'],
+    sample: { f: 'claimCompaction' },
+    isForKubernetes: 'only',
+    steps: () => fc.constant([{ f: 'claimCompaction' }]),
   },
   leases: {
     cost: 'low',

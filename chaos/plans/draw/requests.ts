@@ -6,7 +6,7 @@ import * as oracle from '../../../models/oracle/requests';
 import { weighted } from '../../../models/oracle/requests';
 import { MIB } from '../../../src/base/helpers/sizes';
 import { mapFields, op, type TxnOperation } from '../../../src/history';
-import { create, remove, update } from '../../../src/etcd/kubernetes/requests';
+import { create, remove, update, withoutRead } from '../../../src/etcd/kubernetes/requests';
 import { rpcs, rpcsByService } from '../calls/rpcs';
 import { extremeMessages, simplerMessages } from '../calls/text';
 import { alarmNames, inspections } from '../format/requestShapes';
@@ -308,9 +308,11 @@ export const objectRequests: Requests = fc
   .tuple(objectKey, value, recent, fc.nat(2))
   .chain(([name, text, mod, limit]) =>
     fc.constantFrom<Request>(
-      ...[1, 2].flatMap(() => [create(name, text), update(name, mod, text)]),
-      remove(name, mod),
-      op.range(name),
+      ...[1, 2].map(() => create(name, text)),
+      ...[update(name, mod, text), remove(name, mod)].flatMap((one) => [one, withoutRead(one)]),
+      update(name, limit === 0 ? 0 : mod, text),
+      // The watch of one object begins with a get that has no limit.
+      op.range(name, limit === 0 ? { limit } : {}),
       ...bothLists(objectList.key, { limit }),
       listOf(objectList.key, { countOnly: true }),
     ),
@@ -323,7 +325,7 @@ export const pastObjectReads: Requests = fc
     fc.constantFrom<Request>(
       op.range(name, { revision: at }),
       ...bothLists(objectList.key, { limit, revision: at }),
-      ...bothLists(`${name}\0`, { limit: limit + 1, revision: at }),
+      ...bothLists(`${name}\0`, { limit, revision: at }),
     ),
   );
 
@@ -336,7 +338,10 @@ export const objectCompactions: Requests = recent.map((at) => ({
 export const leasedObjects: Requests = fc
   .tuple(objectKey, value, recent, lease)
   .chain(([name, text, mod, id]) =>
-    fc.constantFrom<Request>(create(name, text, id), update(name, mod, text, id)),
+    fc.constantFrom<Request>(
+      create(name, text, id),
+      ...[mod, mod, 0].map((guard) => update(name, guard, text, id)),
+    ),
   );
 
 /** A watch of Kubernetes always names its first revision. The cache of 1.38 omits `prevKv`. */

@@ -207,7 +207,8 @@ function permissionOf(state: State, { request, user }: Call): PermissionDecision
   if (!rules.isEnabled) return user === FORGER ? 'open' : 'allowed';
   if (request.f === 'renew')
     return permissionOf(state, { user, request: { ...request, f: 'leaseKeepAlive' } });
-  if (request.f === 'lock' || request.f === 'campaign') return 'open';
+  if (request.f === 'lock' || request.f === 'campaign' || request.f === 'claimCompaction')
+    return 'open';
   const permissions = permissionsOf(rules, user);
   if (request.f === 'access' || request.f === 'scan' || request.f === 'call') {
     const isOwnPassword = request.f === 'access' && request.value.change === 'changePassword';

@@ -3,7 +3,13 @@ import { findingKinds, type FindingKind } from '../../../models';
 import { describeOutput } from '../../../models/etcd/etcdDescribe';
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import type { Namespace } from '../../../src/etcd/client';
-import { kvsOf, leavesOf, type EtcdKeyValue, type EtcdOutput } from '../../../src/history';
+import {
+  kvsOf,
+  leavesOf,
+  type EtcdKeyValue,
+  type EtcdOutput,
+  type TxnOutput,
+} from '../../../src/history';
 import { correctLease, correctOutput, denial, type Correct } from '../../stage/script/correct';
 import { Undecided } from '../../stage';
 import type { Limits } from '../format/flags';
@@ -91,8 +97,27 @@ function symptomsOf(exchange: Exchange, outcome: Outcome, settings: Settings): r
   const inBody = (value ? differencesInBody(request, value, reply.value, settings) : []).map(
     (difference) => (difference === 'version' ? 'wrong-versions' : ofRequest(difference)),
   );
-  const inHeader = symptomOfHeader(exchange, reply.revision, state.kv.revision, settings);
+  const revision = settings.options.isKubernetes
+    ? revisionForKubernetes(request, reply, outcome)
+    : state.kv.revision;
+  const inHeader = symptomOfHeader(exchange, reply.revision, revision, settings);
   return [inHeader ?? [], inBody].flat().map((symptom) => byRequestForm(symptom, request));
+}
+
+/**
+ * Returns the least revision that Kubernetes needs in a header. After a conflict, it reads one only
+ * without a failure branch, to wait in its cache for the object's change, and can do without.
+ */
+function revisionForKubernetes(
+  request: Request,
+  { revision }: Reply & { readonly type: 'served' },
+  { value, state: { kv } }: Outcome,
+): number {
+  if (request.f !== 'txn' || (value as TxnOutput | undefined)?.succeeded) return kv.revision;
+  const { compare, failure } = request.value;
+  const change = kv.events.flat().findLast((event) => event.kv.key === compare[0]?.key);
+  const isRead = failure.length === 0 && compare[0]?.value !== 0 && revision !== 0;
+  return isRead && change ? change.kv.mod : revision;
 }
 
 /** The end of a watch or of a stream has no code. Kubernetes reads only one error. */

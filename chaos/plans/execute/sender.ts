@@ -33,6 +33,7 @@ import { hasResponse } from '../../stage';
 import { rpcs } from '../calls/rpcs';
 import { kinds } from '../format/kinds';
 import { FORGER, isBulkLease, passwords, type Request, type StepOf } from '../format/plan';
+import { claimCompaction } from './compactionClaim';
 import { LeaseLimits } from './leaseLimits';
 import { nameOfGrant, type Call } from './expected';
 import type { Failure as Deviation } from './failure';
@@ -245,6 +246,8 @@ export class Sender {
         return call(MaintenanceService.hashKv, { revision: 0n });
       case 'memberList':
         return unread(client.memberList({}, options), namespace);
+      case 'claimCompaction':
+        return unread(claimCompaction(client, options), namespace);
       case 'scan':
         return unread(client.send(scanOf(request.value.times), options), namespace);
       default: {
@@ -402,11 +405,11 @@ function withoutFallback({ reason, ...failure }: Failure): Failure {
   return { ...failure, ...(reason && { reason }) };
 }
 
-/** A get of Kubernetes has a limit, and it does not wait for a compaction. */
+/** Kubernetes does not wait for a compaction. Its gets have a limit, unless a plan sets that to 0. */
 function asKubernetesSends(request: EtcdRequest): EtcdRequest {
   if (request.f === 'compact') return { f: 'compact', value: { revision: request.value.revision } };
   const isGet = request.f === 'range' && !request.value.end;
-  return isGet ? op.range(request.key, { ...request.value, limit: 1 }) : request;
+  return isGet ? op.range(request.key, { limit: 1, ...request.value }) : request;
 }
 
 function scanOf(times: number): EtcdRequest {

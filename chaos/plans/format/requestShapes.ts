@@ -124,6 +124,8 @@ const otherRequests = {
   ...each(['userGet', 'roleGet'], record({ value: record({ name: text }) })),
   ...each(['alarmRaise', 'alarmDisarm'], record({ value: record({ alarm }, { memberId }) })),
   ...each(inspections, record({})),
+  /** Claims a round of compaction as a Kubernetes API server does, outside the plan's keys. */
+  claimCompaction: record({}),
   /** A slow read: it sorts the cluster's initial keys, in a transaction if more than once. */
   scan: record({ value: record({ times: count }) }),
   /** A protobuf message of any RPC, which may be malformed. The model cannot follow its effect. */

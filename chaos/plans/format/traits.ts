@@ -25,6 +25,7 @@ import {
 const featuresByName: Partial<Record<Step['f'], FeatureName>> = {
   txn: 'transactions',
   compact: 'compaction',
+  claimCompaction: 'claims',
   watch: 'watches',
   login: 'users',
   userGet: 'users',

@@ -60,7 +60,7 @@ export function triggerOf(steps: readonly Step[]): Trigger {
     step.f === 'call'
       ? !needsRoot(step)
       : isEtcdRequest(step) ||
-        ['watch', 'scan', 'wait', 'fill', 'progress', 'unwatch', 'compare'].includes(step.f);
+        /^(?:watch|scan|claimCompaction|wait|fill|progress|unwatch|compare)$/.test(step.f);
   // Without a step, the failure comes from the cluster's settings.
   return steps.length > 0 && steps.every(isOrdinary) ? 'client' : 'administrator';
 }

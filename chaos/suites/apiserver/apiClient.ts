@@ -1,4 +1,4 @@
-/** A minimal REST client for the ConfigMaps of one namespace on one Kubernetes API server. */
+/** A minimal REST client of one Kubernetes API server, mainly for one namespace's ConfigMaps. */
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { createInterface } from 'node:readline';
@@ -27,7 +27,7 @@ export class ApiError extends Error {
 }
 
 /** A ConfigMap, a list of them, or a Status. */
-interface Resource {
+export interface Resource {
   readonly metadata: {
     readonly name?: string;
     readonly resourceVersion?: string;
@@ -40,7 +40,7 @@ interface Resource {
 }
 
 const NAMESPACES = '/api/v1/namespaces';
-const NAMESPACE = 'crucible';
+export const NAMESPACE = 'crucible';
 const CONFIG_MAPS = `${NAMESPACES}/${NAMESPACE}/configmaps`;
 /** Request timeout; longer than the 3 s for which a list waits for the watch cache. */
 const TIMEOUT_MS = 5_000;
@@ -131,11 +131,11 @@ export class ApiClient {
     this.agent.destroy();
   }
 
-  private async send(method: string, path: string, body?: object): Promise<Resource> {
+  async send(method: string, path: string, body?: object): Promise<Resource> {
     return JSON.parse(await text(await this.openResponse(method, path, body))) as Resource;
   }
 
-  private async openResponse(
+  async openResponse(
     method: string,
     path: string,
     body?: object,

@@ -1,97 +1,94 @@
-/** Compares our Kubernetes workload's requests with those of a real API server. */
+/**
+ * Ties the Kubernetes profile to real API servers: the table, the workload and the generated cases
+ * must each send every request shape of the recordings, and no other.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { KUBERNETES_VERSIONS } from '../../../src/etcd/kubernetes';
 import { runTest, Stage } from '../../stage';
 import { runUnderFaults } from '../harness/underFaults';
 import { exploreTest } from '../searches/explore/explore';
 import { validate } from '../table/validate';
+import { apiServerVersion } from './apiServers';
 import { apiServerTest } from './apiServerTest';
-import { kubernetesRanges, kubernetesShapes, unrecordedShapes } from './testing/recordedShapes';
-import { startShapeStore } from './testing/shapeStore';
+import { kubernetesShapes, recordings, saveRecording } from './testing/recordedShapes';
+import { FOREIGN_KEY, startShapeStore, type ShapeStore } from './testing/shapeStore';
+import { recordShapes } from './testing/tour';
+
+jest.setTimeout(600_000);
 
 const LIMIT_MS = 300_000;
+const profile = 'kubernetes';
 const binary = process.env['KUBE_APISERVER'];
-
-function unknownShapes(shapes: ReadonlySet<string>): readonly string[] {
-  return [...shapes].filter((shape) => !kubernetesShapes.includes(shape));
-}
+const directory = mkdtempSync(join(tmpdir(), 'crucible-test-'));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 /** Matches the requests with which a run reserves its key range on a live cluster. */
-const KEY_RESERVATION = /^(?:put|deleteRange|lease(?!Grant)|range key keysOnly limit)/;
+const KEY_RESERVATION = new RegExp(`^lease(?!Grant)|${FOREIGN_KEY}`);
 
-/** A run reserves and clears its keys with ranges that have no object in them. */
-function unknownRanges(ranges: ReadonlySet<string>): readonly string[] {
-  return [...ranges].filter(
-    (range) => !kubernetesRanges.includes(range) && range.includes('/registry'),
-  );
+function missingFrom({ shapes }: ShapeStore): readonly string[] {
+  return kubernetesShapes.filter((shape) => !shapes.has(shape));
 }
 
-it(
-  'the Kubernetes workload uses the same RPCs and request fields as Kubernetes itself',
-  async () => {
-    await using store = await startShapeStore();
-    await using stage = await Stage.open(store.target, { name: 'shapes', seed: 'shapes' });
-    const clients = stage.clients('kubernetes', {
-      isAlone: true,
-      clients: 3,
-      watchers: 1,
-      pauseMs: 2,
-      timeoutMs: 60_000,
-    });
-    const missingShapes = () => kubernetesShapes.filter((shape) => !store.shapes.has(shape));
-    await stage.becomesTrue(LIMIT_MS / 2, () => missingShapes().length === 0);
-    expect(missingShapes()).toEqual([]);
-    expect(unknownShapes(store.shapes).filter((shape) => !KEY_RESERVATION.test(shape))).toEqual([]);
-    await clients.finish();
-    expect(unknownRanges(store.ranges)).toEqual([]);
-  },
-  LIMIT_MS,
-);
+function differencesOf(store: ShapeStore) {
+  const unrecorded = [...store.shapes].filter(
+    (shape) => !kubernetesShapes.includes(shape) && !KEY_RESERVATION.test(shape),
+  );
+  return { missing: missingFrom(store), unrecorded };
+}
 
-it(
-  'the conformance table and the generated cases send nothing else either',
-  async () => {
-    await using store = await startShapeStore();
-    const directory = mkdtempSync(join(tmpdir(), 'crucible-test-'));
-    const profile = 'kubernetes';
-    await validate({ cluster: store.target, profile });
-    const options = {
-      profile,
-      seed: 'shapes',
-      directory,
-      makeCluster: () => Promise.resolve(store.target),
-    } as const;
-    const run = await runTest(exploreTest, { ...options, work: { cases: 20 } }).finally(() =>
-      rmSync(directory, { recursive: true }),
-    );
+it('the profile claims exactly the releases that were recorded', () => {
+  const recorded = [...recordings.keys()].map((release) => release.split('.', 2).join('.'));
+  expect(KUBERNETES_VERSIONS).toEqual(recorded.sort());
+});
+
+it('the table sends the recorded requests', async () => {
+  await using store = await startShapeStore();
+  await validate({ cluster: store.target, profile });
+  // This row keeps its id, and cannot fail a store.
+  const unrecorded = ['range folder keysOnly'];
+  expect(differencesOf(store)).toEqual({ missing: [], unrecorded });
+});
+
+it('the workload sends the recorded requests', async () => {
+  await using store = await startShapeStore();
+  await using stage = await Stage.open(store.target, { name: 'shapes', seed: 'shapes' });
+  const options = { isAlone: true, clients: 3, watchers: 2, pauseMs: 2, timeoutMs: 60_000 };
+  const clients = stage.clients('kubernetes', options);
+  await stage.becomesTrue(LIMIT_MS, () => missingFrom(store).length === 0);
+  await clients.finish();
+  expect(differencesOf(store)).toEqual({ missing: [], unrecorded: [] });
+});
+
+it('the generated cases send the recorded requests', async () => {
+  await using store = await startShapeStore();
+  const makeCluster = () => Promise.resolve(store.ownTarget);
+  for (let round = 0; round < 10 && missingFrom(store).length > 0; round++) {
+    const options = { profile, seed: `shapes ${round}`, directory, makeCluster } as const;
+    const run = await runTest(exploreTest, { ...options, work: { cases: 20 } });
     expect(run).toMatchObject({ result: [{ verdict: 'ok' }] });
-    const others = unknownShapes(store.shapes).filter((shape) => !unrecordedShapes.includes(shape));
-    expect(others.filter((shape) => !KEY_RESERVATION.test(shape))).toEqual([]);
-    expect(unknownRanges(store.ranges)).toEqual([]);
-  },
-  LIMIT_MS,
-);
+  }
+  expect(differencesOf(store)).toEqual({ missing: [], unrecorded: [] });
+});
 
 if (binary === undefined) it.todo('skipped: KUBE_APISERVER is not set');
 else {
-  it(
-    'a real API server passes on a correct store, and uses only the expected RPCs and fields',
-    async () => {
-      await using store = await startShapeStore();
-      const directory = mkdtempSync(join(tmpdir(), 'crucible-test-'));
-      const test = apiServerTest({ binary, faults: [], seconds: 20, clients: 4 });
-      const options = { seed: 'real', directory };
-      const { properties } = await runUnderFaults(test, store.target, options).finally(() =>
-        rmSync(directory, { recursive: true }),
-      );
-      const checks = properties.filter(({ id }) => id.startsWith('apiserver-'));
-      expect(checks.map(({ verdict, reason }) => reason ?? verdict)).toEqual(Array(6).fill('ok'));
-      expect(unknownShapes(store.shapes).filter((shape) => !KEY_RESERVATION.test(shape))).toEqual(
-        [],
-      );
-    },
-    LIMIT_MS,
-  );
+  it('a real API server sends what the recording of its release has', async () => {
+    const release = (await apiServerVersion(binary)).replace('Kubernetes v', '');
+    const shapes = await recordShapes(binary);
+    if (process.env['UPDATE_RECORDING'] === '1') saveRecording(release, shapes);
+    else if (recordings.has(release)) expect(shapes).toEqual(recordings.get(release));
+    else expect(kubernetesShapes).toEqual(expect.arrayContaining(shapes));
+  });
+
+  it('a real API server passes on a correct store', async () => {
+    await using store = await startShapeStore();
+    const test = apiServerTest({ binary, faults: [], seconds: 20, clients: 4 });
+    const { properties } = await runUnderFaults(test, store.target, { seed: 'real', directory });
+    const checks = properties.filter(({ id }) => id.startsWith('apiserver-'));
+    expect(checks.map(({ verdict, reason }) => reason ?? verdict)).toEqual(Array(6).fill('ok'));
+    expect(differencesOf(store).unrecorded).toEqual([]);
+  });
 }

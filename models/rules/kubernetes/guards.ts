@@ -2,9 +2,11 @@
  * Checks that a conditional write succeeds exactly if its object has the expected mod revision.
  *
  * A success is wrong if another write with the same guard succeeded, the object changed in between,
- * or it never had that revision. A failure is wrong if it returns the expected revision.
+ * or it never had that revision. A failure is wrong if it returns the expected revision. Without a
+ * failure branch, its header must have a revision at which the object had already changed.
  */
 
+import { groupBy } from '../../../src/base/helpers/lists';
 import type { TxnInput, TxnOutput } from '../../../src/history';
 import { isCurrentGet } from '../rangeOptions';
 import { blame, checkEach, defineRule, opName, type RuleResult, type Violation } from '../rule';
@@ -23,14 +25,24 @@ export function checkGuards(ledger: ObjectLedger): RuleResult {
     return guard !== undefined && outcome !== 'unknown';
   });
   const winners = new Map<string, ObjectWrite>();
+  const successes = groupBy(
+    guarded.filter(({ outcome }) => outcome === 'done'),
+    identityOf,
+  );
   const result = checkEach(rule, guarded, 'no guarded write got a response', (write) =>
-    write.outcome === 'refused' ? checkFailure(write) : checkSuccess(write, ledger, winners),
+    write.outcome === 'refused'
+      ? (checkFailure(write) ?? checkConflictRevision(write, successes.get(identityOf(write))?.[0]))
+      : checkSuccess(write, ledger, winners),
   );
   // The ledger explains a violation better, but only a search finds them all.
   const { violation } = result.violation
     ? result
     : checkSingleKeys(ledger.writes.map(({ operation }) => operation));
   return violation ? { ...result, verdict: 'fail', violation } : result;
+}
+
+function identityOf({ guard, key }: ObjectWrite): string {
+  return `${guard} ${key}`;
 }
 
 function describe({ operation, key, guard, value }: ObjectWrite): string {
@@ -50,6 +62,17 @@ function checkFailure(write: ObjectWrite): Violation | undefined {
   return blame(`${describe(write)}, and failed although that condition held`, operation);
 }
 
+/** Since 1.38, the watch cache retries with its object of that revision. It can do without one. */
+function checkConflictRevision(write: ObjectWrite, winner?: ObjectWrite): Violation | undefined {
+  const { operation, guard, rev } = write;
+  const isRead = guard !== 0 && rev > 0 && (operation.input as TxnInput).failure.length === 0;
+  if (!isRead || winner === undefined || rev >= winner.rev) return undefined;
+  const message =
+    `${describe(write)}, and failed at revision ${rev}, ` +
+    `although the object first changed at revision ${winner.rev}`;
+  return { message, operations: [winner.operation, operation], culprit: operation };
+}
+
 function checkSuccess(
   write: ObjectWrite,
   ledger: ObjectLedger,
@@ -57,7 +80,7 @@ function checkSuccess(
 ): Violation | undefined {
   const { operation, key, guard = 0, rev } = write;
   if (guard === 0) return checkCreation(write, ledger);
-  const identity = `${guard} ${key}`;
+  const identity = identityOf(write);
   const other = winners.get(identity);
   winners.set(identity, write);
   const base = `${describe(write)}, and succeeded although`;

@@ -238,6 +238,26 @@ describe('the rule for writes that are conditional on a mod revision', () => {
   ])('reports a write whose condition had the wrong outcome: %s', (_, operations, message) => {
     expect(kubernetesViolations([...writes, ...operations])[name]).toContain(message);
   });
+
+  it.each([
+    ['without a failure branch', 3, {}],
+    ['without a failure branch', 0, {}],
+    [
+      'without a failure branch',
+      2,
+      { [name]: expect.stringContaining('first changed at revision 3') },
+    ],
+    ['with the current object', 1, {}],
+  ])('checks a conflict %s at revision %i as Kubernetes reads it', (form, rev, expected) => {
+    const conflict = write([6, 7], 'a', 2, 'a9', { rev, ...guardFailed(podKv('a', 3, 'a2')) });
+    const bare = {
+      ...conflict,
+      input: { ...(conflict.input as object), failure: [] },
+      output: { succeeded: false, results: [] },
+    };
+    const operations = [created, updated, other, form.startsWith('without') ? bare : conflict];
+    expect(kubernetesViolations(operations)).toEqual(expected);
+  });
 });
 
 describe('the rule for objects with leases', () => {

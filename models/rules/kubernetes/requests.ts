@@ -87,7 +87,9 @@ export function objectViewOf(operation: Operation): ObjectView | undefined {
   const { end, limit = 0, revision: requested = 0, ...flags } = (input ?? {}) as RangeInput;
   const isUnusable =
     flags.keysOnly || flags.countOnly || (isTxn ? requested > 0 : flags.serializable);
-  const revision = requested > 0 ? requested : (operation.rev ?? 0);
+  // Kubernetes ignores the header of a conflict, so only the object itself dates such a response.
+  const newest = isTxn && !end ? (output as RangeOutput).kvs[0]?.mod : operation.rev;
+  const revision = requested > 0 ? requested : (newest ?? 0);
   if (isUnusable || revision === 0) return undefined;
   const isNewest = isTxn || requested === 0;
   const selection = { limit, isSorted: isSorted(flags), isFiltered: isFiltered(flags) };

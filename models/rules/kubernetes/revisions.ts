@@ -7,7 +7,7 @@ import { requestedRevisionOf, type FaultRecord, type Operation } from '../../../
 import { checkClusterRevisions } from '../revisions';
 import { defineRule, ruleResult, type RuleResult, type Violation } from '../rule';
 import { describeLedgerChange, proofOf, type LedgerChange, type ObjectLedger } from './ledger';
-import { isList } from './requests';
+import { isList, writeOf } from './requests';
 import { findingKinds } from '../../findingKinds';
 
 const rule = defineRule({
@@ -20,7 +20,8 @@ const rule = defineRule({
 /** Whether the operation's header revision matters to clients: writes and current reads. */
 function hasHeader(operation: Operation): boolean {
   if (isList(operation)) return requestedRevisionOf(operation) === 0;
-  return /^(?:txn|put|delete)$/.test(operation.f);
+  // The rule for guards checks what Kubernetes needs from the header of a conflict.
+  return /^(?:txn|put|delete)$/.test(operation.f) && writeOf(operation)?.outcome !== 'refused';
 }
 
 export function checkObjectRevisions(

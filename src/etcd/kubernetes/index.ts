@@ -2,7 +2,7 @@
 export { Compactor, COMPACTION_KEY, oncePerInterval } from './compactor';
 export type { Draw } from './draw';
 export { trustsProgress, Informer } from './informer';
-export { HEALTH_KEY, resourceRange, resources, ROOT } from './objects';
+export { drawObject, HEALTH_KEY, resourceRange, resources, ROOT } from './objects';
 export { ObjectReader } from './reader';
 export { KUBERNETES_VERSIONS, type KubernetesClient, type KubernetesRequest } from './requests';
 export { expandValue, shortenValue } from './values';

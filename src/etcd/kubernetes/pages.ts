@@ -10,6 +10,8 @@ export interface PagesOptions {
   readonly interval: Pick<Interval, 'key'> & Partial<Interval>;
   /** Number of objects per page; 0 means no limit. */
   readonly limit: number;
+  /** The limit of the pages after the first. Default: the same. */
+  readonly restLimit?: number;
   /** The revision to read at. Default: the latest. */
   readonly revision?: number;
   /** Whether to request the pages as streams, until the store says it has none. Default false. */
@@ -31,8 +33,9 @@ export class PagedList {
 
   /** Returns the request for the next page; undefined when the list is complete. */
   next(): KubernetesRequest | undefined {
-    const { interval, limit } = this.options;
+    const { interval, limit: first, restLimit = first } = this.options;
     if (!this.hasMore) return undefined;
+    const limit = this.nextKey === interval.key ? first : restLimit;
     const { revision, isStream } = this;
     const { end } = interval;
     const value = { ...(end && { end }), limit, ...(revision > 0 ? { revision } : {}) };

@@ -1,15 +1,22 @@
 /**
  * Reads like an apiserver: lists (whole or in pages of 1, 3 and 500; at current, past or future
- * revisions; streamed if supported), single objects, counts, keys only, and the current revision.
+ * revisions; streamed if supported), single objects, counts, and the current revision.
  */
 import { op, type RecordedCompletion } from '../../history';
 import { pick, weighted, type Draw } from './draw';
-import { absentKeyOf, resourceRange, namespaceRange, HEALTH_KEY, resources } from './objects';
+import {
+  absentKeyOf,
+  drawObject,
+  resourceRange,
+  namespaceRange,
+  HEALTH_KEY,
+  resources,
+} from './objects';
 import { PagedList } from './pages';
 import { get, isUnimplemented, type KubernetesClient, type KubernetesRequest } from './requests';
 
 const pageSizes = [0, 1, 3, 3, 500, 500];
-/** Maximum number of revisions by which a list at a past revision goes back. */
+/** Maximum number of revisions by which a read at a past revision goes back. */
 const REVISIONS_BACK_MAX = 300;
 const FUTURE_OFFSET = 1_000_000;
 /** If streaming is unsupported, retry it after this many lists: the store may get upgraded. */
@@ -30,13 +37,14 @@ export class ObjectReader implements KubernetesClient {
     const resource = pick(draw, resources);
     const { key, end } = resourceRange(resource);
     const future = { end, limit: 500, revision: revision + FUTURE_OFFSET };
+    const past = (): number => Math.max(1, revision - draw(REVISIONS_BACK_MAX));
     const request = weighted<() => KubernetesRequest>(draw, [
       [8, () => this.list()],
-      [revision > 0 ? 3 : 0, () => this.list(Math.max(1, revision - draw(REVISIONS_BACK_MAX)))],
+      [revision > 0 ? 3 : 0, () => this.list(past())],
       [revision > 0 ? 1 : 0, () => op.range(key, future)],
       [3, () => get(absentKeyOf(resource))],
       [1, () => op.range(key, { end, countOnly: true })],
-      [1, () => op.range(key, { end, keysOnly: true })],
+      [revision > 0 ? 1 : 0, () => get(drawObject(draw, 1).key, past())],
       [1, () => op.range(HEALTH_KEY)],
     ]);
     return request();
@@ -57,7 +65,8 @@ export class ObjectReader implements KubernetesClient {
     if (this.listsUntilRetry > 0) this.listsUntilRetry -= 1;
     const interval = draw(8) === 0 ? namespaceRange : resourceRange(pick(draw, resources));
     const limit = pick(draw, pageSizes);
-    this.pages = new PagedList({ interval, limit, isStream, revision });
+    const restLimit = draw(4) === 0 ? 0 : limit;
+    this.pages = new PagedList({ interval, limit, restLimit, isStream, revision });
     return this.pages.next()!;
   }
 }

@@ -4,7 +4,7 @@
  */
 import { op, type RecordedCompletion, type RequestOf, type TxnOutput } from '../../history';
 
-/** The releases whose requests the profile sends. */
+/** The releases whose requests the profile sends. A test compares each with its recording. */
 export const KUBERNETES_VERSIONS: readonly string[] = ['1.36', '1.37', '1.38'];
 
 /** A request, in the form that workloads pass to a client. */
@@ -43,6 +43,11 @@ export function remove(key: string, modRevision: number): RequestOf<'txn'> {
 function guardedWrite(modRevision: number, write: RequestOf<'put' | 'delete'>): RequestOf<'txn'> {
   const compare = [op.compare(write.key, 'mod', modRevision)];
   return op.txn({ compare, success: [write], failure: [op.range(write.key)] });
+}
+
+/** Returns a write as the watch cache of 1.38 sends it. After a conflict, the cache has the object. */
+export function withoutRead(write: RequestOf<'txn'>): RequestOf<'txn'> {
+  return op.txn({ ...write.value, failure: [] });
 }
 
 export function get(key: string, revision = 0): RequestOf<'range'> {

@@ -20,6 +20,7 @@ import {
   isUnimplemented,
   remove,
   update,
+  withoutRead,
   type KubernetesClient,
   type KubernetesRequest,
 } from './requests';
@@ -67,7 +68,10 @@ export class ObjectWriter implements KubernetesClient {
       if (this.isHeartbeatDue) return { f: 'leaseGrant', value: { ttlSeconds: eventTtlSeconds } };
       if (draw(4) === 0) return this.event(eventTtlSeconds);
     }
-    if (deleted !== undefined && draw(10) === 0) return remove(deleted.key, deleted.mod);
+    if (deleted !== undefined && draw(10) === 0) {
+      const again = remove(deleted.key, deleted.mod);
+      return draw(2) === 0 ? again : withoutRead(again);
+    }
     return this.change(drawObject(draw, largeOneIn));
   }
 
@@ -94,8 +98,10 @@ export class ObjectWriter implements KubernetesClient {
     if (mod === undefined) return draw(3) === 0 ? update(key, 0, this.value(bytes)) : get(key);
     if (mod === 0) return create(key, this.value(bytes));
     const request = weighted<() => KubernetesRequest>(draw, [
-      [12, () => update(key, mod, this.value(bytes))],
-      [4, () => remove(key, mod)],
+      [6, () => update(key, mod, this.value(bytes))],
+      [6, () => withoutRead(update(key, mod, this.value(bytes)))],
+      [2, () => remove(key, mod)],
+      [2, () => withoutRead(remove(key, mod))],
       [1, () => create(key, this.value(bytes))],
       [3, () => get(key)],
     ]);
@@ -116,7 +122,7 @@ export class ObjectWriter implements KubernetesClient {
     return create(eventKey(this.draw, value.split('+')[0]!), value, lease.id);
   }
 
-  private onTxnResponse({ success }: TxnInput, completion: RecordedCompletion): void {
+  private onTxnResponse({ success, failure }: TxnInput, completion: RecordedCompletion): void {
     const [action] = success;
     if (action === undefined || action.f === 'txn') return;
     const { key } = action;
@@ -125,7 +131,7 @@ export class ObjectWriter implements KubernetesClient {
     // The lease may have expired, so the next event gets a new one.
     if (isLeased && completion.type !== 'ok') this.lease = undefined;
     if (isLeased && key !== heartbeatKey(this.options.name)) return;
-    if (output === undefined) {
+    if (output === undefined || (!output.succeeded && failure.length === 0)) {
       this.modRevisions.delete(key);
     } else if (output.succeeded) {
       const mod = this.modRevisions.get(key) ?? 0;

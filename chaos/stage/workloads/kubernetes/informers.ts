@@ -3,13 +3,17 @@
  * as needed (`src/etcd/kubernetes/informer.ts`). Some restart at random, like an apiserver. Half of
  * them act as watch caches, which request progress notifications for waiting lists. An extra
  * informer watches the key in which Kubernetes records the compacted revision.
+ *
+ * An informer's stream also has the watch of one object for a while, as an API server's streams
+ * have those of its clients. Canceling that must leave the informer's own watch alone.
  */
 import { OperationClient } from '../../../../src/etcd/client';
 import { getsProgressRequests } from '../../../../src/etcd/client/progressSupport';
 import { WatchReader } from '../../../../src/etcd/client/watchReader';
-import type { RecordedCompletion, WatchLog } from '../../../../src/history';
+import type { RecordedCompletion, WatchLog, WatchRequest } from '../../../../src/history';
 import {
   COMPACTION_KEY,
+  drawObject,
   Informer,
   resourceRange,
   resources,
@@ -29,7 +33,7 @@ const INFORMERS_PER_WATCHER = 2;
 /** Process numbers start here, to distinguish informers from workload clients. */
 const FIRST_PROCESS = 10_000;
 const pageLimits = [1, 3, 500, 500, 10_000];
-/** Average time for which an informer keeps a watch stream open. */
+/** About this long, an informer keeps a watch stream open. */
 const STREAM_MS = 2_500;
 const RETRY_MS = 100;
 const PROGRESS_MS = 100;
@@ -55,7 +59,8 @@ export class Informers extends WatcherGroup<InformerSlot> {
 class InformerSlot extends Watcher<WatchingOptions> {
   private readonly wantsProgress: boolean;
   private informer: Informer;
-  private log: OpenLog | undefined;
+  /** The informer's own watch comes first. The store confirms them in this order. */
+  private watches: { readonly log: OpenLog; id?: bigint }[] = [];
   private reader = new WatchReader();
   private trustsProgress: boolean | undefined;
   private progressTimer: NodeJS.Timeout | undefined;
@@ -72,7 +77,7 @@ class InformerSlot extends Watcher<WatchingOptions> {
   }
 
   openLogs(): readonly WatchLog[] {
-    return this.log === undefined ? [] : [this.log];
+    return this.watches.slice(0, 1).map(({ log }) => log);
   }
 
   /** Whether the watch has reached a revision. If not, requests progress for a later call. */
@@ -127,9 +132,11 @@ class InformerSlot extends Watcher<WatchingOptions> {
     const poll = (): void => this.stream?.requestProgress();
     if (this.wantsProgress && this.trustsProgress)
       this.progressTimer = setInterval(poll, PROGRESS_MS);
-    this.log = this.newLog(this.informer.watch());
-    this.create(this.log.request);
-    await pause(random.around(STREAM_MS), AbortSignal.any([ended, stop]));
+    this.watch(this.informer.watch());
+    const over = AbortSignal.any([ended, stop]);
+    await pause(random.around(STREAM_MS / 3), over);
+    if (!this.wantsProgress && !this.isCompactionWatch) await this.watchObject(over);
+    await pause(random.around(STREAM_MS / 2), over);
     if (stop.aborted) return;
     this.endStream();
     if (!ended.aborted && random.chance(RELIST_CHANCE)) this.informer = this.newInformer();
@@ -137,19 +144,43 @@ class InformerSlot extends Watcher<WatchingOptions> {
     await pause(random.around(RETRY_MS), stop);
   }
 
+  private watch(request: WatchRequest): void {
+    this.watches.push({ log: this.newLog(request) });
+    this.create(request);
+  }
+
+  private async watchObject(over: AbortSignal): Promise<void> {
+    // etcd's client creates one watch at a time.
+    if (over.aborted || this.watches[0]?.id === undefined) return;
+    const { key } = drawObject((count) => this.random.integer(count), 1);
+    this.watch({ key, revision: this.informer.revision + 1, prevKv: true });
+    await pause(this.random.around(STREAM_MS / 3), over);
+    const { id, log } = this.watches[1] ?? {};
+    if (id === undefined) return;
+    this.stream!.cancel(id);
+    this.watches.pop();
+    this.options.record(log!);
+  }
+
   protected onResponse(message: StreamResponse, ended: AbortController): void {
     const response = this.reader.read(message);
     if (response === undefined) return;
+    const { created, canceled, watchId } = response;
     const recorded = responseOf(response, this.options.scope, this.options.clock(), shortenValue);
-    if (response.created) this.log!.created ??= recorded.rev;
-    if (response.created && !response.canceled) return;
-    this.log!.responses.push(recorded);
-    if (!this.informer.onWatchResponse(recorded)) ended.abort();
+    const addressed = created
+      ? this.watches.filter(({ id }) => id === undefined).slice(0, 1)
+      : this.watches.filter(({ id }) => id !== undefined && [id, -1n].includes(watchId));
+    for (const watch of addressed) {
+      watch.id ??= watchId;
+      if (created) watch.log.created = recorded.rev;
+      if (created && !canceled) continue;
+      watch.log.responses.push(recorded);
+      if (watch === this.watches[0] && !this.informer.onWatchResponse(recorded)) ended.abort();
+    }
   }
 
   protected recordWatches(): void {
     clearInterval(this.progressTimer);
-    if (this.log !== undefined) this.options.record(this.log);
-    this.log = undefined;
+    for (const { log } of this.watches.splice(0)) this.options.record(log);
   }
 }

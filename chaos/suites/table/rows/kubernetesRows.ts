@@ -2,40 +2,32 @@
  * Rows of what a Kubernetes API server asks of objects, lists and compactions. They send only its
  * requests. The keys of a row are the objects of one namespace of a resource of its own.
  */
-import { toBuffer } from '../../../../src/etcd/client';
-import { kvsOf, op, type RequestOf } from '../../../../src/history';
+import { toBuffer, type WatchEnd } from '../../../../src/etcd/client';
+import { KVService, RangeRequest, type WatchResponse } from '../../../../src/api';
+import { kvsOf, op } from '../../../../src/history';
 import { COMPACTION_KEY, trustsProgress } from '../../../../src/etcd/kubernetes';
 import { compactionClaim } from '../../../../src/etcd/kubernetes/compactor';
-import { create, get, remove, update } from '../../../../src/etcd/kubernetes/requests';
+import { create, get, remove, update, withoutRead } from '../../../../src/etcd/kubernetes/requests';
 import { COMPACTED } from '../../../plans/execute/expectedErrors';
-import { assertEqual, assertThat, ifSupported, RequestFailed } from '../assertions';
+import { pollUntil } from '../../../time/wait';
+import {
+  assertEqual,
+  assertThat,
+  ifSupported,
+  Late,
+  RequestFailed,
+  Untestable,
+} from '../assertions';
 import { expiresInTime, grantsFullTtl, leaseWithKey } from './leaseRows';
 import { FAR_AHEAD, againstModel, readAll } from './againstModel';
-import { compacting, type RowDefinition, type RowDefinitions } from '../rowDefinition';
-import { FUTURE_ERROR, type RowContext } from '../rowContext';
+import { compacting, type RowDefinitions } from '../rowDefinition';
+import { FUTURE_ERROR, TIMEOUT_MS, type RowContext } from '../rowContext';
 
 export const EXPIRY = 'create: an object with a TTL expires';
 
-/** Writes the objects in `setup` without a lease, and then the object `a` with a short one. */
-function expiring(setup: string): RowDefinition['run'] {
-  return async (ctx) => {
-    if (setup !== '') await ctx.write(setup);
-    ctx.isSettingUp = false;
-    await expiresInTime(ctx, 'a', await leaseWithKey(ctx, ctx.shortSeconds));
-  };
-}
-
-/** Deletes an object, and expects a write with its old revision to fail and to find nothing. */
-function afterDeletion(
-  write: (key: string, mod: number) => RequestOf<'txn'>,
-): RowDefinition['run'] {
-  return async (ctx) => {
-    const [key, mod] = [`${ctx.key}a`, await ctx.write('a=1')];
-    assertThat((await ctx.send(remove(key, mod))).succeeded, 'the first deletion fails');
-    const { succeeded, results } = await ctx.send(write(key, mod));
-    assertEqual({ succeeded, objects: kvsOf(results[0]).length }, { succeeded: false, objects: 0 });
-    assertEqual(await ctx.contentsOf('a'), '', 'the objects afterwards');
-  };
+/** Ends an optional row with what the store lacks. */
+function lacks(error: string): never {
+  throw new RequestFailed({ code: 'unimplemented', error });
 }
 
 export const objectRows: RowDefinitions = {
@@ -47,10 +39,7 @@ export const objectRows: RowDefinitions = {
   },
   'create: the response has the revision of the object': {
     source: 'RunTestCreate',
-    run: async (ctx) => {
-      const revision = await ctx.write('a=1');
-      assertThat((await ctx.get('a'))?.mod === revision, 'a get returns another mod revision');
-    },
+    run: againstModel('a=1', get('a')),
   },
   'create: a binary object of 1 MiB': {
     source: 'limits: request size limit',
@@ -66,7 +55,10 @@ export const objectRows: RowDefinitions = {
     source: 'RunTestCreateWithTTL',
     category: 'locks',
     isSlow: true,
-    run: expiring(''),
+    run: async (ctx) => {
+      ctx.isSettingUp = false;
+      await expiresInTime(ctx, 'a', await leaseWithKey(ctx, ctx.shortSeconds));
+    },
   },
   'create: a lease has at least the requested TTL': {
     source: 'apiserver: etcd3/lease_manager.go',
@@ -103,13 +95,20 @@ export const objectRows: RowDefinitions = {
   },
   'update: a deleted object is not found': {
     source: 'RunTestGuaranteedUpdateWithSuggestionAndConflict',
-    run: afterDeletion((key, mod) => update(key, mod, '2')),
+    run: againstModel('a=1', remove('a', 2), update('a', 2, '2')),
   },
   'update: a TTL makes the object expire': {
     source: 'RunTestGuaranteedUpdateWithTTL',
     category: 'locks',
     isSlow: true,
-    run: expiring('a=0'),
+    run: async (ctx) => {
+      await ctx.write('a=0');
+      ctx.isSettingUp = false;
+      const grant = await leaseWithKey(ctx, ctx.shortSeconds);
+      // An API server creates its own lease object with an update.
+      await ctx.send(update(`${ctx.key}b`, 0, '1', grant.lease));
+      await Promise.all(['a', 'b'].map((name) => expiresInTime(ctx, name, grant)));
+    },
   },
   'update: a new lease replaces the old one': {
     source: 'apiserver: etcd3/lease_manager.go',
@@ -136,7 +135,30 @@ export const objectRows: RowDefinitions = {
   },
   'delete: a deleted object is not found': {
     source: 'RunTestDeleteWithSuggestionOfDeletedObject',
-    run: afterDeletion(remove),
+    run: againstModel('a=1', remove('a', 2), remove('a', 2)),
+  },
+  'update and delete without a failure branch (since 1.38)': {
+    source: 'apiserver: cacher/txn_delegator.go',
+    category: 'data',
+    run: againstModel(
+      'a=1 b=1',
+      ...[update('a', 2, '2'), update('a', 2, '3'), remove('a', 2)].map(withoutRead),
+      ...[remove('b', 3), update('b', 3, '2')].map(withoutRead),
+    ),
+  },
+  'a conflict without a failure branch has the revision of its cause (since 1.38)': {
+    source: 'apiserver: cacher/txn_delegator.go',
+    run: async (ctx) => {
+      const [key, mod] = [`${ctx.key}a`, await ctx.write('a=1')];
+      for (const change of [() => ctx.write('a=2'), () => ctx.remove('a')]) {
+        const changed = await change();
+        for (const write of [update(key, mod, '3'), remove(key, mod)].map(withoutRead)) {
+          const { revision } = await ctx.setUp(ctx.served(ctx.client.send(write, ctx.options)));
+          // The watch cache reads the object at that revision, or at the newest if there is none.
+          assertThat(revision >= changed || revision === 0, 'it has an older revision');
+        }
+      }
+    },
   },
 };
 
@@ -159,12 +181,9 @@ export const listRows: RowDefinitions = {
       const revision = await ctx.write('a=1 b=1 c=1 d=1');
       await ctx.write('b=2 bb=2 e=2');
       await ctx.remove('c');
-      const page = op.range(`${ctx.key}a\0`, { end: ctx.all.end, limit: 2, revision });
-      const { kvs, more, count } = await ctx.send(page);
-      assertEqual(
-        { page: ctx.formatKvs(kvs), more, count },
-        { page: 'b=1 c=1', more: true, count: 3 },
-      );
+      for (const key of [ctx.key, `${ctx.key}a\0`])
+        for (const page of [{ limit: 2 }, {}])
+          await ctx.send(op.range(key, { end: ctx.all.end, revision, ...page }));
     },
   },
   'a past revision': {
@@ -180,24 +199,18 @@ export const listRows: RowDefinitions = {
   },
   count_only: {
     source: 'RunTestStats',
-    run: async (ctx) => {
-      await ctx.write('a=1 b=2 a=3');
-      assertEqual(
-        (await ctx.send(op.range(ctx.key, { end: ctx.all.end, countOnly: true }))).count,
-        2,
-      );
-    },
+    run: againstModel('a=1 b=2 a=3', readAll({ countOnly: true })),
   },
   keys_only: {
     source: 'RunTestStats',
+    isOptional: true,
     run: async (ctx) => {
       await ctx.write('a=1 b=2');
-      // Kubernetes ignores the values, so a store may send them.
-      const kvs = await ctx.read({ ...ctx.all, keysOnly: true });
-      assertEqual(
-        kvs.map(({ key }) => key.slice(ctx.key.length)),
-        ['a', 'b'],
-      );
+      const [key, rangeEnd] = [toBuffer(ctx.key), toBuffer(ctx.all.end)];
+      // No recorded release sends it, so it is a raw call, which the audit does not see.
+      const request = RangeRequest.create({ key, rangeEnd, keysOnly: true });
+      const response = await ifSupported(ctx.call(KVService.range, request));
+      if (response?.kvs.length !== 2) lacks('it lists no keys, which Kubernetes does not need');
     },
   },
 };
@@ -209,24 +222,57 @@ async function compactedList(ctx: RowContext): ReturnType<RowContext['client']['
   return ctx.client.range({ ...ctx.all, revision }, ctx.options);
 }
 
+async function roundSoFar(ctx: RowContext): Promise<number> {
+  return (await ctx.read({ key: COMPACTION_KEY }))[0]?.version ?? 0;
+}
+
+/** The key lies outside those of the row, so the audit cannot check its events. */
+async function watchesRounds(ctx: RowContext): Promise<void> {
+  const round = await ctx.setUp(roundSoFar(ctx));
+  const revision = await ctx.write('a=1');
+  const responses: WatchResponse[] = [];
+  let end: WatchEnd | undefined;
+  const stream = ctx.client.watch(
+    { onResponse: (response) => responses.push(response), onEnd: (one) => (end = one) },
+    ctx.options,
+  );
+  const next = async (what: string, isIt: (response: WatchResponse) => boolean) => {
+    await pollUntil(() => end !== undefined || responses.some(isIt), { limitMs: TIMEOUT_MS });
+    if (responses.some(isIt)) return responses.find(isIt)!;
+    throw end ? new RequestFailed(end) : new Late(`timed out waiting for ${what}`);
+  };
+  try {
+    stream.create({ key: COMPACTION_KEY, revision });
+    await next('the watch to be created', ({ created }) => created);
+    const { succeeded } = await ctx.setUp(ctx.send(compactionClaim(round, 1)));
+    if (!succeeded) throw new Untestable('the store lets no API server win the round');
+    const { events } = await next('the event', (one) => one.events.length > 0);
+    assertEqual(String(events.at(-1)!.kv?.value), '1', 'the value of the event');
+  } finally {
+    stream.close();
+  }
+}
+
 export const compactionRows: RowDefinitions = {
   'one API server wins each round on compact_rev_key': {
     source: 'RunTestCompactRevision',
     needs: 'ownStore',
     mayDestroy: 'recent revisions',
     run: async (ctx) => {
-      const current = async (): Promise<number> =>
-        (await ctx.read({ key: COMPACTION_KEY }))[0]?.version ?? 0;
-      const version = await current();
-      const winner = await ctx.send(compactionClaim(version, 0));
-      const { succeeded, results } = await ctx.send(compactionClaim(version, 0));
-      const seen = {
-        winner: winner.succeeded,
-        loser: succeeded,
-        version: kvsOf(results[0])[0]?.version,
-      };
-      assertEqual(seen, { winner: true, loser: false, version: version + 1 });
+      const first = await roundSoFar(ctx);
+      for (const round of [first, first + 1]) {
+        const winner = (await ctx.send(compactionClaim(round, 0))).succeeded;
+        const { succeeded: loser, results } = await ctx.send(compactionClaim(round, 0));
+        const version = kvsOf(results[0])[0]?.version;
+        assertEqual({ winner, loser, version }, { winner: true, loser: false, version: round + 1 });
+      }
     },
+  },
+  'a watch of compact_rev_key has the compacted revision': {
+    source: 'apiserver: etcd3/compact.go',
+    needs: 'ownStore',
+    mayDestroy: 'recent revisions',
+    run: watchesRounds,
   },
   'a compacted list is rejected or still right, and current objects stay': {
     ...compacting,
@@ -245,7 +291,7 @@ export const compactionRows: RowDefinitions = {
     run: async (ctx) => {
       const outcome = await compactedList(ctx);
       const error = 'the request has no effect, so the store grows unless it compacts by itself';
-      if (outcome.type === 'ok') throw new RequestFailed({ code: 'unimplemented', error });
+      if (outcome.type === 'ok') lacks(error);
       await ifSupported(ctx.served(Promise.resolve(outcome)));
     },
   },
@@ -254,9 +300,8 @@ export const compactionRows: RowDefinitions = {
     isOptional: true,
     run: async (ctx) => {
       const { version } = (await ctx.served(ctx.client.status(ctx.options))).value;
-      if (trustsProgress(version)) return;
-      const error = `with version "${version}", consistent lists bypass the watch cache`;
-      throw new RequestFailed({ code: 'unimplemented', error });
+      if (!trustsProgress(version))
+        lacks(`with version "${version}", consistent lists bypass the watch cache`);
     },
   },
 };
