@@ -88,7 +88,7 @@ else {
     const test = apiServerTest({ binary, faults: [], seconds: 20, clients: 4 });
     const { properties } = await runUnderFaults(test, store.target, { seed: 'real', directory });
     const checks = properties.filter(({ id }) => id.startsWith('apiserver-'));
-    expect(checks.map(({ verdict, reason }) => reason ?? verdict)).toEqual(Array(6).fill('ok'));
+    expect(checks.map(({ verdict, reason }) => reason ?? verdict)).toEqual(Array(7).fill('ok'));
     expect(differencesOf(store).unrecorded).toEqual([]);
   });
 }

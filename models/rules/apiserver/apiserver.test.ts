@@ -35,6 +35,10 @@ const calmEnds = (elections: number) => request('calmEnds', 60, { output: { elec
 
 const indeterminate: Fields = { outcome: 'info', output: undefined };
 const rejected: Fields = { outcome: 'fail', output: undefined };
+const UNSUPPORTED = '500 rpc error: etcdserver: unsupported operations in txn request';
+const failing = (at: number, response: string) =>
+  write(at, 12, 14, { ...indeterminate, error: `unavailable: ${response}` });
+const rejectedEarly = [failing(50, UNSUPPORTED), get(55, a(12)), calmEnds(0)];
 const setup = [write(0, undefined, 10), write(10, 10, 12)];
 const [added, modified] = [event('ADDED', 10), event('MODIFIED', 12)];
 
@@ -177,6 +181,25 @@ const pairs: readonly Pair[] = [
     '410 Gone before any fault',
   ],
   ['relists', 'an election', [expired(50), calmEnds(1)], [expired(50), calmEnds(0)], '410 old'],
+  [
+    'errors',
+    'a fault',
+    [failing(50, UNSUPPORTED), calmEnds(0)],
+    rejectedEarly,
+    'a1 failed to update a before any fault: 500 rpc error',
+  ],
+  [
+    'errors',
+    'a busy store',
+    [
+      failing(50, '500 etcdserver: request timed out'),
+      failing(52, '429 slow down'),
+      get(55, a(12)),
+      calmEnds(0),
+    ],
+    rejectedEarly,
+    'unsupported operations',
+  ],
 ];
 
 const check = (extra: readonly Operation[]) => checkApiServer({ operations: [...setup, ...extra] });

@@ -2,6 +2,7 @@
 
 import { checkEach, defineRule, type RuleResult } from '../rule';
 import type { RuleInput } from '../subject';
+import { checkErrors } from './errors';
 import { apiViolation, describeObjectChange } from './messages';
 import { KnownObjects, type ObjectChange } from './objects';
 import type { ApiWrite } from './operations';
@@ -10,7 +11,12 @@ import { checkApiWatches } from './watches';
 
 export function checkApiServer(input: Pick<RuleInput, 'operations'>): readonly RuleResult[] {
   const objects = new KnownObjects(input.operations);
-  return [...checkViews(objects), checkConflicts(objects), ...checkApiWatches(objects)];
+  return [
+    ...checkViews(objects),
+    checkConflicts(objects),
+    ...checkApiWatches(objects),
+    checkErrors(input.operations),
+  ];
 }
 
 const rule = defineRule({

@@ -9,6 +9,7 @@
  * | `watchObjects` | `{ from }` | `ApiWatch` |
  * | `calmEnds` | | `{ elections }` of the store until then; no fault came before |
  */
+import type { Operation } from '../../../src/history';
 
 export interface ApiObject {
   readonly name: string;
@@ -38,4 +39,14 @@ export interface ApiWatch {
   readonly events: readonly ApiEvent[];
   /** The API server's error message if the watch ended with 410 Gone. */
   readonly expired?: string;
+}
+
+/** Returns the operations that ended before any fault or election, which may fail requests. */
+export function beforeTrouble(operations: readonly Operation[]): readonly Operation[] {
+  const end = operations.find(({ f, outcome }) => f === 'calmEnds' && outcome === 'ok');
+  if ((end?.output as { elections: number } | undefined)?.elections !== 0) return [];
+  const early = operations.filter(({ call }) => call < end!.call);
+  // An indeterminate write has no time of return, but it ended before its client's next request.
+  const latest = new Map(early.map((one) => [one.process, one]));
+  return early.filter((one) => one.return < end!.call || latest.get(one.process) !== one);
 }

@@ -4,7 +4,7 @@ import { firstResult } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import { checkEach, defineRule, ruleResult, type RuleResult, type Violation } from '../rule';
 import type { KnownObjects } from './objects';
-import type { ApiWatch } from './operations';
+import { beforeTrouble, type ApiWatch } from './operations';
 import {
   apiViolation,
   informersMissed,
@@ -31,11 +31,7 @@ export function checkApiWatches(known: KnownObjects): readonly RuleResult[] {
   const watches = known.succeeded.filter(({ f }) => f === 'watchObjects');
   const count = watches.reduce((sum, { output }) => sum + (output as ApiWatch).events.length, 0);
   const violation = firstResult(watches, (watch) => findDisorder(watch) ?? findGap(watch, known));
-  // Check only watches that ended before any fault or election, since those may cancel watches.
-  const faultFreePeriod = known.succeeded.find(
-    ({ f, output }) => f === 'calmEnds' && (output as { elections: number }).elections === 0,
-  );
-  const earlyWatches = watches.filter((watch) => watch.return < (faultFreePeriod?.call ?? 0));
+  const earlyWatches = beforeTrouble(known.succeeded).filter(({ f }) => f === 'watchObjects');
   const emptyReason = 'no watch ended before the first fault or election';
   return [
     ruleResult(eventsRule, count, violation, 'no watch delivered an event'),

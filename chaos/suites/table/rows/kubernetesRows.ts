@@ -153,7 +153,9 @@ export const objectRows: RowDefinitions = {
       for (const change of [() => ctx.write('a=2'), () => ctx.remove('a')]) {
         const changed = await change();
         for (const write of [update(key, mod, '3'), remove(key, mod)].map(withoutRead)) {
-          const { revision } = await ctx.setUp(ctx.served(ctx.client.send(write, ctx.options)));
+          const { revision } =
+            (await ifSupported(ctx.served(ctx.client.send(write, ctx.options)))) ?? {};
+          if (revision === undefined) throw new Untestable('the store rejects such writes');
           // The watch cache reads the object at that revision, or at the newest if there is none.
           assertThat(revision >= changed || revision === 0, 'it has an older revision');
         }
