@@ -3,6 +3,7 @@ import { status } from '@grpc/grpc-js';
 
 import type { Alteration } from './front';
 import { visiting } from './generatedStores';
+import { withoutUnreadFields } from './unreadFields';
 
 const OF_REQUEST = /Request\.|^Compare\./;
 const MEMBER_ID =
@@ -52,6 +53,8 @@ export const unusualStores = {
         ? details
         : 'store: refused',
   }),
+  /** It suits only the profile `kubernetes`. */
+  unreadFields: () => withoutUnreadFields,
   optionalFields: () =>
     visiting((call, value, { name, path }) => {
       const isOfKeys = /^(?:KV\.|Watch\.|Lease\.LeaseRevoke|Maintenance\.HashKV)/.test(call);
