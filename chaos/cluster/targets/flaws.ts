@@ -4,7 +4,13 @@
  */
 import type { OperationRequest } from '../../../src/etcd/client';
 import { progressRequest } from '../../../src/etcd/client/watchStream';
-import { leavesOf, type EtcdRequest, type TxnInput, type WatchRequest } from '../../../src/history';
+import {
+  leavesOf,
+  type Compare,
+  type EtcdRequest,
+  type TxnInput,
+  type WatchRequest,
+} from '../../../src/history';
 import { traitsOfOp } from '../../../src/history/traits';
 import { afterStart, withOverrides } from './clusterStart';
 import type { Cluster, Flaw, RunningCluster } from './target';
@@ -51,10 +57,15 @@ function featuresOfTxn(value: TxnInput, options: readonly string[]): readonly st
     inequality: compare.some(({ result }) => result !== 'equal'),
     'several comparisons': compare.length > 1,
     'failure branch': failure.length > 0,
+    'guard without a failure branch': failure.length === 0 && compare.some(isOfExistingKey),
     'write in a failure branch': failure.some(({ f }) => f !== 'range'),
     'several writes': writes.length > 1 && Math.max(success.length, failure.length) > 1,
     'range option in a txn': options.some((one) => /^range (?:with|sorted)/.test(one)),
   });
+}
+
+function isOfExistingKey({ target, value }: Compare): boolean {
+  return target === 'mod' && value !== 0;
 }
 
 function featuresOfWatch(request: WatchRequest): readonly string[] {

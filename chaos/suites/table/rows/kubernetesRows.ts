@@ -23,8 +23,6 @@ import { FAR_AHEAD, againstModel, readAll } from './againstModel';
 import { compacting, type RowDefinitions } from '../rowDefinition';
 import { FUTURE_ERROR, TIMEOUT_MS, type RowContext } from '../rowContext';
 
-export const EXPIRY = 'create: an object with a TTL expires';
-
 /** Ends an optional row with what the store lacks. */
 function lacks(error: string): never {
   throw new RequestFailed({ code: 'unimplemented', error });
@@ -39,6 +37,7 @@ export const objectRows: RowDefinitions = {
   },
   'create: the response has the revision of the object': {
     source: 'RunTestCreate',
+    fields: ['mod', 'revision'],
     run: againstModel('a=1', get('a')),
   },
   'create: a binary object of 1 MiB': {
@@ -51,8 +50,9 @@ export const objectRows: RowDefinitions = {
       assertThat(toBuffer(kv?.value).equals(toBuffer(value)), 'a get returns other bytes');
     },
   },
-  [EXPIRY]: {
+  'create: an object with a TTL expires': {
     source: 'RunTestCreateWithTTL',
+    tests: ['short lease'],
     category: 'locks',
     isSlow: true,
     run: async (ctx) => {
@@ -67,17 +67,12 @@ export const objectRows: RowDefinitions = {
   },
   'get: a missing object has the current revision': {
     source: 'RunTestConsistentList',
-    run: async (ctx) => {
-      const read = () => ctx.served(ctx.client.send(get(`${ctx.key}b`), ctx.options));
-      const before = (await read()).revision;
-      const written = await ctx.write('a=1');
-      const { revision } = await read();
-      const isCurrent = revision > before && revision >= written;
-      assertThat(isCurrent, 'the revision is older than an acknowledged write');
-    },
+    fields: ['revision'],
+    run: againstModel('a=1', get('b')),
   },
   'get: a past revision': {
     source: 'RunTestGetListNonRecursive',
+    tests: ['range with revision'],
     run: againstModel('a=1 a=2', get('a', 2)),
   },
   update: {
@@ -90,6 +85,7 @@ export const objectRows: RowDefinitions = {
   },
   'update: a conflict returns the current object': {
     source: 'RunTestGuaranteedUpdateWithConflict',
+    fields: ['responses'],
     category: 'data',
     run: againstModel('a=1 a=2', update('a', 2, '3')),
   },
@@ -139,6 +135,7 @@ export const objectRows: RowDefinitions = {
   },
   'update and delete without a failure branch (since 1.38)': {
     source: 'apiserver: cacher/txn_delegator.go',
+    tests: ['guard without a failure branch'],
     category: 'data',
     run: againstModel(
       'a=1 b=1',
@@ -153,9 +150,7 @@ export const objectRows: RowDefinitions = {
       for (const change of [() => ctx.write('a=2'), () => ctx.remove('a')]) {
         const changed = await change();
         for (const write of [update(key, mod, '3'), remove(key, mod)].map(withoutRead)) {
-          const { revision } =
-            (await ifSupported(ctx.served(ctx.client.send(write, ctx.options)))) ?? {};
-          if (revision === undefined) throw new Untestable('the store rejects such writes');
+          const { revision } = await ctx.served(ctx.client.send(write, ctx.options));
           // The watch cache reads the object at that revision, or at the newest if there is none.
           assertThat(revision >= changed || revision === 0, 'it has an older revision');
         }
@@ -175,6 +170,7 @@ export const listRows: RowDefinitions = {
   },
   'a page has the count of all objects': {
     source: 'RunTestListPaging',
+    tests: ['range with limit'],
     run: againstModel('a=1 b=2 c=3 d=4', readAll({ limit: 2 }), readAll({ limit: 4 })),
   },
   'the next page is read at the revision of the first': {
@@ -190,6 +186,7 @@ export const listRows: RowDefinitions = {
   },
   'a past revision': {
     source: 'RunTestListResourceVersionMatch',
+    tests: ['range with revision'],
     run: againstModel('a=1 b=2 a=9 c=3', readAll({ revision: 3 })),
   },
   'a future revision is rejected': {
@@ -201,6 +198,7 @@ export const listRows: RowDefinitions = {
   },
   count_only: {
     source: 'RunTestStats',
+    tests: ['range with countOnly'],
     run: againstModel('a=1 b=2 a=3', readAll({ countOnly: true })),
   },
   keys_only: {
@@ -279,6 +277,7 @@ export const compactionRows: RowDefinitions = {
   'a compacted list is rejected or still right, and current objects stay': {
     ...compacting,
     source: 'RunTestListInconsistentContinuation',
+    tests: ['compact'],
     run: async (ctx) => {
       const outcome = await compactedList(ctx);
       if (outcome.type === 'ok') assertEqual(ctx.formatKvs(outcome.value.kvs), 'a=1 b=1');
