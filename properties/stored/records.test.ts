@@ -35,9 +35,10 @@ it('each call in the record of 87882448 is still sent under its name', () => {
   expect(stored.filter((key) => !key.startsWith('/') && !sent.has(key))).toEqual([]);
 });
 
-it('the rows of 87882448 sent other requests, so they are not compared with those of today', () => {
-  const record = parseRecord(text);
-  expect([record.has('rows'), record.has(rowsPart.name)]).toEqual([true, false]);
+it('of the rows of 87882448, which sent other requests, only the results are compared', () => {
+  const facts = [...rowsPart.fromOlder!(parseRecord(text))!.facts.values()];
+  expect(facts).toHaveLength(39);
+  expect(facts.map(({ seen }) => seen)).toEqual(facts.map(() => ({ result: 'works' })));
 });
 
 it('the record of 906cbd41 opens whole, and its rows are compared with those of today', () => {
@@ -46,7 +47,7 @@ it('the record of 906cbd41 opens whole, and its rows are compared with those of 
   expectWhole(stored);
   expect(record.size).toBe(28);
   expect([...record.values()].flatMap(({ facts }) => [...facts])).toHaveLength(296);
-  expect(record.get(rowsPart.name)?.facts.size).toBeGreaterThan(0);
+  expect(rowsPart.fromOlder!(record)?.facts.size).toBeGreaterThan(0);
 });
 
 it('the record of 4685e2a2 opens whole', () => {

@@ -183,7 +183,7 @@ class RecordComparison {
       const [old, now] = await settleAll([baseline.first(part), target.first(part)]);
       return [old!, now!];
     }
-    const old = baseline.get(part.name);
+    const old = baseline.get(part.name) ?? part.fromOlder?.(baseline);
     return old && [old, await target.first(part)];
   }
 

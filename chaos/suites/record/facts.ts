@@ -172,6 +172,8 @@ export interface Part {
   readonly needsBoth?: true;
   /** Set for an essential part whose time limits the load of others would exceed. It runs last. */
   readonly isAlone?: true;
+  /** Returns what can still be compared of a record that has this part under an earlier name. */
+  readonly fromOlder?: (record: StoredRecord) => StoredPart | undefined;
   /** An essential part whose recording this one reads. */
   readonly after?: Part;
   /** @throws Unsupported if the target lacks what the whole part needs. */

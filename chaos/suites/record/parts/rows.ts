@@ -2,7 +2,7 @@
 import type { ApiResult } from '../../../../reports';
 import { groupBy } from '../../../../src/base/helpers/lists';
 import type { Outcome } from '../../table/validation';
-import type { Part, Seen } from '../facts';
+import type { Part, Seen, StoredPart, StoredRecord } from '../facts';
 import { abridged, contentsOf, SET, withoutNumbers, type Rewrite } from '../observe';
 import { rowsOf } from '../../table/profiles';
 import { isDisturbed } from '../calls/admin';
@@ -46,9 +46,18 @@ function neededFor(ids: readonly string[], isKubernetes: boolean): readonly stri
   return all.some(({ what, isSummary }) => isSummary && ids.includes(what)) ? undefined : ids;
 }
 
+/** The rows of older records sent other requests, and some failed only because another had. */
+function rowsThatWorked(record: StoredRecord): StoredPart | undefined {
+  const old = record.get('table') ?? record.get('rows');
+  const facts = [...(old?.facts ?? [])]
+    .filter(([, { seen }]) => seen['result'] === 'works')
+    .map(([key, fact]) => [key, { ...fact, seen: { result: 'works' } }] as const);
+  return old && { ...old, facts: new Map(facts) };
+}
+
 export const rowsPart: Part = {
-  // Older records have a part `rows` or `table`, in which the rows sent other requests.
   name: 'conformance table',
+  fromOlder: rowsThatWorked,
   isEssential: true,
   isAlone: true,
   record: async (recording, { table, only, isKubernetes }) => {
