@@ -100,7 +100,7 @@ export function brokenFields(flaws: readonly Flaw[] = []): readonly string[] {
   );
 }
 
-/** To every client of this cluster, a request with a flaw is one that the store does not support. */
+/** Every client of this cluster treats a request with a flaw as unsupported by the store. */
 export function withFlaws(cluster: Cluster, flaws: readonly Flaw[]): Cluster {
   const filtered = (running: RunningCluster): Promise<RunningCluster> => {
     const leftOut = new Map<string, string>();

@@ -13,7 +13,7 @@ it.each([
     return Promise.resolve({ type: 'served', value: { TTL: 1n } });
   });
   const cluster = { members: () => [], unexpectedExits: () => [] };
-  const sender = { sendAs, leases: { noteGrant: jest.fn() } };
+  const sender = { sendAs, client: { leftOut: () => undefined }, leases: { noteGrant: jest.fn() } };
   const execution = new Execution(cluster as never, sender as never, stop.signal, 1_000);
   await expect(step(execution)).rejects.toThrow('stopped');
   expect(sendAs).toHaveBeenCalledTimes(1);

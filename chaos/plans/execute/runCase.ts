@@ -11,7 +11,6 @@ import { brokenFields } from '../../cluster/targets/flaws';
 import { observedCrash, scriptOf } from '../../stage/script/script';
 import { Undecided } from '../../stage';
 import { readOwnKeys } from '../draw/sequences';
-import type { FeatureName } from '../draw/features';
 import {
   isFault,
   isOpaque,
@@ -29,6 +28,7 @@ import { describeCluster, featuresOfCluster, featuresOfStep } from '../format/tr
 import { adoptState } from './adoption';
 import { Background } from './background';
 import { CaseHistory } from './caseHistory';
+import type { CaseOptions } from './caseOptions';
 import type { CaseResult, Phase } from './caseResult';
 import { BulkLeases } from './bulkLeases';
 import { ContentsReader } from './contents';
@@ -45,24 +45,12 @@ import { Model } from './model';
 import { Probes } from './probes';
 import { Declined, rebuild } from './rebuild';
 import { Requester } from './requester';
-import type { ModelOptions } from './responses';
 import { probeRevocation, revokeLeases } from './revocation';
 import { EXIT_DELAY_MS, type Execution } from './execution';
 import { tryUnsafeChanges } from './unsafeChanges';
 import { SETTLE_MS } from './watchAudit';
 import { checkWatches } from './watchEvents';
 import { Watches } from './watches';
-
-export interface CaseOptions extends ModelOptions {
-  /** Whether a failure is a known defect. The case then goes on, if it can. */
-  readonly isKnown: (failure: Failure, used: ReadonlySet<FeatureName>) => boolean;
-  /** The phase of the failure that is sought. Later ones are left out. Default: none is. */
-  readonly lastPhase?: Phase;
-  /** Whether member 0 is the cluster's first one, and not its leader. Default false. */
-  readonly keepsOrder?: boolean;
-  /** Whether a request that the store does not support ends the case. Default false. */
-  readonly needsEveryStep?: boolean;
-}
 
 type CaseEnd = Pick<CaseResult, 'failure' | 'script' | 'doubt'>;
 

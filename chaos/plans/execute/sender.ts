@@ -405,7 +405,7 @@ function withoutFallback({ reason, ...failure }: Failure): Failure {
   return { ...failure, ...(reason && { reason }) };
 }
 
-/** Kubernetes does not wait for a compaction. Its gets have a limit, unless a plan sets that to 0. */
+/** Kubernetes does not wait for a compaction. Its gets have a limit, unless a plan sets 0. */
 function asKubernetesSends(request: EtcdRequest): EtcdRequest {
   if (request.f === 'compact') return { f: 'compact', value: { revision: request.value.revision } };
   const isGet = request.f === 'range' && !request.value.end;

@@ -1,4 +1,4 @@
-/** Removes the fields that a store is known to get wrong, as if the history had not recorded them. */
+/** Removes the fields that a store is known to get wrong, as if they had not been recorded. */
 import type { History } from '../../../src/history';
 
 /** The fields that the models can do without, and what else is recorded from each. */

@@ -203,8 +203,9 @@ describe('a script for etcd', () => {
   });
 
   it('expands the placeholders of variables, which it reads from its own', async () => {
+    const member = MEMBER.replace(/--listen-client\S+ \S+/, '');
     const script = await scriptFor({
-      command: `[ "$SEED" = Zq7-seed-{name} ] && exec ${MEMBER.replace(/--listen-client\S+ \S+/, '')}`,
+      command: `[ "$SEED" = Zq7-seed-{name} ] && exec ${member}`,
       environment: { ETCD_LISTEN_CLIENT_URLS: 'http://{host}:{port}', SEED: 'Zq7-seed-{name}' },
     });
     expect(JSON.stringify(script)).not.toContain('Zq7');

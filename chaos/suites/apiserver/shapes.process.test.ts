@@ -20,7 +20,7 @@ import { recordShapes } from './testing/tour';
 jest.setTimeout(600_000);
 
 const LIMIT_MS = 300_000;
-const profile = 'kubernetes';
+const PROFILE = 'kubernetes';
 const binary = process.env['KUBE_APISERVER'];
 const directory = mkdtempSync(join(tmpdir(), 'crucible-test-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -46,7 +46,7 @@ it('the profile claims exactly the releases that were recorded', () => {
 
 it('the table sends the recorded requests', async () => {
   await using store = await startShapeStore();
-  await validate({ cluster: store.target, profile });
+  await validate({ cluster: store.target, profile: PROFILE });
   // This row keeps its id, and cannot fail a store.
   const unrecorded = ['range folder keysOnly'];
   expect(differencesOf(store)).toEqual({ missing: [], unrecorded });
@@ -66,7 +66,7 @@ it('the generated cases send the recorded requests', async () => {
   await using store = await startShapeStore();
   const makeCluster = () => Promise.resolve(store.ownTarget);
   for (let round = 0; round < 10 && missingFrom(store).length > 0; round++) {
-    const options = { profile, seed: `shapes ${round}`, directory, makeCluster } as const;
+    const options = { profile: PROFILE, seed: `shapes ${round}`, directory, makeCluster } as const;
     const run = await runTest(exploreTest, { ...options, work: { cases: 20 } });
     expect(run).toMatchObject({ result: [{ verdict: 'ok' }] });
   }

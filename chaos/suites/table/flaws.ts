@@ -46,7 +46,7 @@ export function mayFollow([row, outcome]: Entry, flaws: readonly Flaw[]): boolea
   return flaws.some(({ feature }) => used.includes(feature) && suspects.includes(feature));
 }
 
-/** Returns the failures that follow from no other. If two may follow each other, the first leads. */
+/** Returns the failures that follow from no other. In a cycle, the first one leads. */
 export function rootsAmong(failed: readonly Entry[]): readonly Entry[] {
   const follows = (one: Entry, other: Entry): boolean => mayFollow(one, flawsOf([other]));
   const roots = failed.filter((one, i) =>

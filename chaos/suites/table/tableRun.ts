@@ -3,7 +3,8 @@
  *
  * Invariant: a failed row has used no feature that another row shows to be broken, and a late event
  * counts only after a longer wait. A row has the same result alone as in the whole table, because
- * the rows that decide its keys, or that may explain its failure, run even if they were not selected.
+ * the rows that decide its keys, or that may explain its failure, run even if they were not
+ * selected.
  */
 import type { Flaw } from '../../cluster/targets/flaws';
 import type { Stage } from '../../stage';

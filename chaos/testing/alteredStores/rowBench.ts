@@ -9,7 +9,7 @@ import type { Row } from '../../suites/table/profiles';
 import { quickTimings } from '..';
 import { startFront, type Alteration } from './front';
 
-/** Starts one member of the reference store behind a front. Its cluster may be opened repeatedly. */
+/** Starts one member of the reference store behind a front. It may be opened repeatedly. */
 export async function alteredStore(alteration: Alteration): Promise<Cluster & AsyncDisposable> {
   const argvExtra = ['--watch-progress-notify-interval=1s'];
   const store = await referenceProcess({ ...quickTimings, memberCount: 1, argvExtra }).start();

@@ -45,7 +45,7 @@ function guardedWrite(modRevision: number, write: RequestOf<'put' | 'delete'>): 
   return op.txn({ compare, success: [write], failure: [op.range(write.key)] });
 }
 
-/** Returns a write as the watch cache of 1.38 sends it. After a conflict, the cache has the object. */
+/** Returns a write as the watch cache of 1.38 sends it. The cache has the current object. */
 export function withoutRead(write: RequestOf<'txn'>): RequestOf<'txn'> {
   return op.txn({ ...write.value, failure: [] });
 }

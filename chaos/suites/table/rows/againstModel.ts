@@ -1,4 +1,4 @@
-/** Builds rows from requests for an empty store. The audit compares the responses with the model. */
+/** Builds rows from requests for an empty store. The audit checks their responses. */
 import { NaiveModel, OracleRejection } from '../../../../models/oracle/naiveModel';
 import { shortened } from '../../../../src/base/helpers/words';
 import {

@@ -1,0 +1,16 @@
+/** The settings of one run of a plan against the model. */
+import type { FeatureName } from '../draw/features';
+import type { Phase } from './caseResult';
+import type { Failure } from './failure';
+import type { ModelOptions } from './responses';
+
+export interface CaseOptions extends ModelOptions {
+  /** Whether a failure is a known defect. The case then goes on, if it can. */
+  readonly isKnown: (failure: Failure, used: ReadonlySet<FeatureName>) => boolean;
+  /** The phase of the failure that is sought. Later ones are left out. Default: none is. */
+  readonly lastPhase?: Phase;
+  /** Whether member 0 is the cluster's first one, and not its leader. Default false. */
+  readonly keepsOrder?: boolean;
+  /** Whether a request that the store does not support ends the case. Default false. */
+  readonly needsEveryStep?: boolean;
+}
