@@ -183,7 +183,9 @@ export function asKubernetesReads(request: Request, output: EtcdOutput): object 
     if (countOnly) return { count: output.count };
     if (keysOnly) return { kvs: output.kvs.map(({ key }) => ({ key, value: '' })) };
     const kvs = output.kvs.map(objectOf);
-    return end ? { ...output, kvs } : { kvs, more: output.more };
+    // After a Range, the count shows whether more objects follow.
+    const more = request.f === 'rangeStream' && { more: output.more };
+    return end ? { kvs, count: output.count, ...more } : { kvs };
   }
   if (!('results' in output)) return output;
   const { succeeded, results } = output;

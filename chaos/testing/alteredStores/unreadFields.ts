@@ -33,6 +33,7 @@ function rangeOf(response: RangeResponse, request: RangeRequest): Partial<RangeR
   return {
     header: headerOf(response, request.revision === 0n && !request.countOnly),
     kvs: response.kvs.map(objectOf),
+    more: false,
     count: request.rangeEnd.length > 0 ? response.count : 0n,
   };
 }

@@ -63,6 +63,14 @@ sampled(1, describe).each([
   });
 });
 
+it.concurrent('a store without the fields that Kubernetes ignores passes its profile', async () => {
+  const { run, report } = commandsIn();
+  const work = '--only api,explore --cases 4 --seed unread';
+  const { code } = await run(`verify --profile kubernetes ${work}`, 'unreadFields');
+  expect(report().properties.flatMap(({ finding }) => finding?.observed ?? [])).toEqual([]);
+  expect(code).toBe(0);
+});
+
 beyondSample(it.concurrent)(
   'validate accepts the rows of --known, and ends with the new ones',
   async () => {

@@ -1,6 +1,9 @@
 /** Lease renewal against servers that end the stream when the client half-closes it. */
+import { EventEmitter, once } from 'node:events';
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import {
+  AuthenticateResponse,
+  AuthService,
   KVService,
   LeaseKeepAliveResponse,
   LeaseService,
@@ -8,6 +11,7 @@ import {
   type LeaseKeepAliveRequest,
 } from '../../api';
 import { EtcdClient } from './etcdClient';
+import { Login } from './login';
 import { EtcdProcess } from './testing/etcdProcess';
 import { withProgram } from './testing/withProgram';
 
@@ -17,11 +21,18 @@ type KeepAliveStream = ServerDuplexStream<LeaseKeepAliveRequest, LeaseKeepAliveR
  * Starts a server that, like etcd's gRPC proxy, drops a renewal if the client half-closes first. It
  * responds on the next range request, so an early half-close has always arrived by then.
  */
-async function startProxyLikeServer(): Promise<{ readonly server: Server; readonly port: number }> {
+async function startProxyLikeServer(
+  onStream?: (stream: KeepAliveStream) => void,
+): Promise<{ readonly server: Server; readonly port: number }> {
   let respond: () => void = () => undefined;
   const server = new Server();
+  server.addService(AuthService, {
+    authenticate: (_: unknown, reply: (error: null, response: AuthenticateResponse) => void) =>
+      reply(null, AuthenticateResponse.create({ token: 'made-up' })),
+  });
   server.addService(LeaseService, {
     leaseKeepAlive: (stream: KeepAliveStream) => {
+      onStream?.(stream);
       stream.on('data', ({ ID }: LeaseKeepAliveRequest) => {
         respond = () => stream.write(LeaseKeepAliveResponse.create({ ID, TTL: 60n }));
       });
@@ -56,6 +67,19 @@ test('a lease renewal keeps its stream open until the response arrives', async (
   client.close();
   server.forceShutdown();
   expect(outcome).toMatchObject({ type: 'ok', value: { ttlSeconds: 60 } });
+});
+
+test("a stream of many renewals sends the login's token", async () => {
+  const opened = new EventEmitter();
+  const { server, port } = await startProxyLikeServer((stream) => opened.emit('stream', stream));
+  const login = new Login({ name: 'me', password: 'x' });
+  const client = new EtcdClient({ endpoints: [`127.0.0.1:${port}`], timeoutMs: 10_000, login });
+  await client.range({ key: 'logged in' });
+  client.keepAliveStream({ onResponse: jest.fn(), onEnd: jest.fn() }).renew('7');
+  const [stream] = (await once(opened, 'stream')) as [KeepAliveStream];
+  client.close();
+  server.forceShutdown();
+  expect(stream.metadata.get('token')).toEqual(['made-up']);
 });
 
 withProgram(describe, 'etcd', ['--version'])("behind etcd's gRPC proxy", () => {
