@@ -42,7 +42,7 @@ describe.each(['3.5.0', '3.7.5'])('every entry for etcd %s', (release) => {
 });
 
 it.each([
-  ['704baa3e', 38],
+  ['704baa3e', 36],
   ['906cbd41', 37],
   ['e337b1ab', 11],
 ])('the known.yaml of %s keeps its %i entries', (version, count) => {

@@ -79,7 +79,7 @@ describe('matching a finding to an upstream issue', () => {
   });
 
   it('does not attribute a new crash to a known issue just because the same check failed', () => {
-    const newCrash = crash(NIL_PANIC, 'v3rpc.(*maintenanceServer).Alarm', [...overlap, 'rejected']);
+    const newCrash = crash(NIL_PANIC, 'example.(*server).Handle', [...overlap, 'rejected']);
     expect(checkIds.filter((id) => match(id, newCrash) !== undefined)).toEqual([]);
   });
 

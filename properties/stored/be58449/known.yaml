@@ -24,13 +24,6 @@
     until: 2027-03-26,
   }
 - {
-    finding: 'crash:etcdserverpb.(*AlarmResponse).Size@rpc.pb.go:9447',
-    reason: 'A member crashed in etcdserverpb.(*AlarmResponse).Size',
-    until: 2027-03-26,
-  }
-- { finding: crash:61270154, reason: 'A member crashed', until: 2027-03-26 }
-- { finding: crash:0d8e70c8, reason: 'A member crashed', until: 2027-03-26 }
-- {
     finding: etcd-io/etcd#21845,
     reason: 'A role keeps a permission that it is no longer granted',
     until: 2027-03-26,

@@ -4,16 +4,6 @@
     until: 2027-03-30,
   }
 - {
-    finding: 'crash:v3rpc.(*maintenanceServer).Alarm@maintenance.go:208',
-    reason: 'A member crashed in v3rpc.(*maintenanceServer).Alarm',
-    until: 2027-03-30,
-  }
-- {
-    finding: 'crash:backend.(*batchTx).unsafePut@batch_tx.go:138',
-    reason: 'A member crashed in backend.(*batchTx).unsafePut',
-    until: 2027-03-30,
-  }
-- {
     finding: etcd-io/etcd#13554,
     reason: 'A member crashed in etcdserver.(*applierV3backend).Range',
     until: 2027-03-30,

@@ -1,17 +1,7 @@
 - { finding: etcd-io/etcd#22445, reason: 'A member crashed in txn.put', until: 2027-03-30 }
 - {
-    finding: 'crash:backend.(*batchTx).unsafePut@batch_tx.go:164',
-    reason: 'A member crashed in backend.(*batchTx).unsafePut',
-    until: 2027-03-30,
-  }
-- {
     finding: etcd-io/etcd#22376,
     reason: 'A member crashed in mvcc.(*storeTxnCommon).rangeKeys',
-    until: 2027-03-30,
-  }
-- {
-    finding: 'crash:v3rpc.(*maintenanceServer).Alarm@maintenance.go:254',
-    reason: 'A member crashed in v3rpc.(*maintenanceServer).Alarm',
     until: 2027-03-30,
   }
 - {

@@ -86,7 +86,7 @@ const failure = (id: string, finding: Finding, overrides = {}): PropertyResult =
   finding,
   ...overrides,
 });
-const crashAt = (line: number, request = 'alarm { action: 99 }'): Finding =>
+const crashAt = (line: number, request = 'example { field: 99 }'): Finding =>
   crashFinding(
     {
       process: 'm1',
@@ -165,11 +165,11 @@ describe('a known.yaml entry for a finding', () => {
         lines: [`m1: ${request}`, 'given: m1 ends (panic: nil pointer)', 'due:   an answer'],
       },
     });
-    const text = entriesOf(runOf(legacyCrash('requests-alive', 'alarm { action: 99 }')));
-    expect(text).not.toContain('action');
+    const text = entriesOf(runOf(legacyCrash('requests-alive', 'example { field: 99 }')));
+    expect(text).not.toContain('field: 99');
     const nextRun = runOf(
       legacyCrash('requests-alive', 'hash {}'),
-      legacyCrash('requests-alive-2', 'alarm { action: 99 }'),
+      legacyCrash('requests-alive-2', 'example { field: 99 }'),
     );
     expect(newFailuresIn(nextRun, text)).toEqual(['requests-alive']);
   });
