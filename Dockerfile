@@ -14,7 +14,7 @@ COPY package.json package-lock.json .npmrc ./
 # install` uses the versions in the lock file. Unlike it, it tolerates a lock file that lacks the
 # optional packages of other platforms.
 RUN npm install --ignore-scripts
-COPY tsconfig.json tsconfig.build.json LICENSE ./
+COPY tsconfig.json tsconfig.build.json LICENSE NOTICE ./
 COPY src ./src
 COPY models ./models
 COPY chaos ./chaos

@@ -97,7 +97,7 @@ try {
     mkdirSync(join(staged, dirname(file)), { recursive: true });
     cpSync(join(root, file), join(staged, file));
   }
-  cpSync(join(root, 'LICENSE'), join(staged, 'LICENSE'));
+  for (const file of ['LICENSE', 'NOTICE']) cpSync(join(root, file), join(staged, file));
   for (const page of pages) {
     mkdirSync(join(staged, dirname(page)), { recursive: true });
     writeFileSync(join(staged, page), pageOf(page, page));
