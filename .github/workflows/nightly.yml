@@ -43,7 +43,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: 22, cache: npm }
-      - run: npm ci && .ci/audit
+      - run: npm audit --omit=dev
   core:
     runs-on: ubuntu-latest
     timeout-minutes: 120

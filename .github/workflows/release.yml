@@ -19,7 +19,7 @@ jobs:
         with: { node-version: 22 }
       - name: Check that the tag matches package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
-      - run: npm ci && .ci/audit
+      - run: npm audit --omit=dev
   # The image's version tag comes first, because it can be pushed again and an npm version cannot.
   image:
     needs: [gate, manifest]

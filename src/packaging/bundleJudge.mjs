@@ -33,4 +33,4 @@ function bundle(folder) {
   });
 }
 
-await Promise.all(['models', 'src/history'].map(bundle));
+export const bundleJudge = () => Promise.all(['models', 'src/history'].map(bundle));

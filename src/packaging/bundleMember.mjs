@@ -18,14 +18,18 @@ const external = ({ path }) => ({
   external: true,
 });
 
-await build({
-  absWorkingDir: root,
-  entryPoints: [join(root, `${entry}.ts`)],
-  outfile: join(root, 'dist', `${entry}.js`),
-  bundle: true,
-  packages: 'external',
-  platform: 'node',
-  target: 'node20',
-  sourcemap: true,
-  plugins: [{ name: 'shared', setup: (plugin) => plugin.onResolve({ filter: SHARED }, external) }],
-});
+export function bundleMember() {
+  return build({
+    absWorkingDir: root,
+    entryPoints: [join(root, `${entry}.ts`)],
+    outfile: join(root, 'dist', `${entry}.js`),
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    target: 'node20',
+    sourcemap: true,
+    plugins: [
+      { name: 'shared', setup: (plugin) => plugin.onResolve({ filter: SHARED }, external) },
+    ],
+  });
+}

@@ -44,6 +44,13 @@ function link(name: string): void {
   symlinkSync(join(MODULES, name), path);
 }
 
+/** Links the packages that an installation of the tarball would bring. */
+function linkDependencies(): void {
+  const manifest = readFileSync(join(packageDir, 'package.json'), 'utf8');
+  const { dependencies, optionalDependencies } = JSON.parse(manifest) as Record<string, object>;
+  Object.keys({ ...dependencies, ...optionalDependencies }).forEach(link);
+}
+
 beforeAll(() => {
   const typesPath = join(ROOT, 'dist', 'src', 'index.d.ts');
   if (!existsSync(typesPath)) throw new Error(`${typesPath} is missing: npm run build`);
@@ -98,17 +105,17 @@ describe('the packed tarball', () => {
     expect(files).toContain('chaos/stage/script/helpers.sh');
     expect(files).toContain('chaos/plans/saved/watch-from-compaction.json');
     expect(files.filter((path) => path.includes('mutants/'))).toEqual([]);
-    expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md', 'package.json']));
-    for (const name of ['testcontainers', '@grpc/grpc-js', 'lmdb']) {
-      const sbom = readFileSync(join(packageDir, 'dist/node_modules', name, 'bom.json'), 'utf8');
-      expect(sbom).toContain(`"name": "${name}"`);
-    }
+    expect(files).toEqual(expect.arrayContaining(['LICENSE', 'NOTICE', 'README.md']));
   });
 
-  it('has no install scripts for npm to run or warn about', () => {
+  it('contains no copy of another package', () => {
+    expect(files.filter((path) => path.includes('node_modules/'))).toEqual([]);
+  });
+
+  it('runs no script of its own when it is installed', () => {
     const manifest = readFileSync(join(packageDir, 'package.json'), 'utf8');
     const { scripts } = JSON.parse(manifest) as { scripts: Record<string, string> };
-    const installHooks = ['preinstall', 'install', 'postinstall', 'prepare'];
+    const installHooks = ['preinstall', 'install', 'postinstall'];
     expect(installHooks.filter((name) => name in scripts)).toEqual([]);
   });
 
@@ -198,7 +205,7 @@ describe("the package's type declarations", () => {
   sampled(1).each(resolutions)(
     'compile the chaos examples with resolution %s',
     (_, compiler, options) => {
-      ['@types', '@jest', 'expect', '@bufbuild', 'fast-check', 'pure-rand'].forEach(link);
+      ['@types', '@jest', 'expect', '@bufbuild', '@grpc', 'fast-check', 'pure-rand'].forEach(link);
       const page = readFileSync(join(packageDir, 'docs', 'write-tests', 'chaos.md'), 'utf8');
       const tests = codeBlocks(page, 'js').slice(0, 3);
       const program = [
@@ -295,9 +302,24 @@ describe('the installed package', () => {
     expect(out).toContain('not linearizable for the model register: read(x) -> 2 by process 1');
   });
 
+  it.each([
+    ['the libraries for histories and properties', ['raft-crucible', 'raft-crucible/property'], []],
+    ['the command `check`', ['./node_modules/raft-crucible/dist/src/cli/commands/check'], []],
+    ['the chaos library', ['raft-crucible/chaos'], ['@grpc/grpc-js']],
+  ])('loads only the large dependencies that are needed for %s', (_, modules, expected) => {
+    linkDependencies();
+    const script = write(
+      'loaded.cjs',
+      ...modules.map((name) => `require('${name}');`),
+      'const paths = Object.keys(require.cache);',
+      'const isLoaded = (name) => paths.some((path) => path.includes(`node_modules/${name}/`));',
+      "console.log(JSON.stringify(['@grpc/grpc-js', 'lmdb', 'testcontainers'].filter(isLoaded)));",
+    );
+    expect(node(script)).toEqual({ code: 0, out: `${JSON.stringify(expected)}\n` });
+  });
+
   it('loads every CLI command, starts a cluster and writes an HTML report', () => {
-    const manifest = readFileSync(join(packageDir, 'package.json'), 'utf8');
-    Object.keys((JSON.parse(manifest) as { dependencies: object }).dependencies).forEach(link);
+    linkDependencies();
     const load = "require('./node_modules/raft-crucible/dist/src/cli/commands/registry.js')";
     const names = `${load}.commands.map((one) => one.load().name() === one.name)`;
     const loaded = node('-p', `new Set(${names})`);

@@ -43,14 +43,9 @@ const summariesByAudience: Readonly<Record<string, Readonly<Record<string, strin
 
 const notOnWindows = ['nightly', 'rehearse', 'serve', 'restore'];
 
-/** Loads the bundles of a member from their compile cache, and returns the command's module. */
+/** Loads the bundle of a member from its compile cache, and returns the command's module. */
 function preloadMember(): string {
-  for (const name of ['@grpc/grpc-js', './serveBundle']) preloadCached(require.resolve(name));
-  try {
-    preloadCached(require.resolve('lmdb'));
-  } catch {
-    // A member that needs LMDB loads it again, and then explains why it has no binary.
-  }
+  preloadCached(require.resolve('./serveBundle'));
   return './serveBundle';
 }
 

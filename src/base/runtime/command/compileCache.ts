@@ -1,6 +1,6 @@
 /**
- * Caches the compiled code of large bundles beside them. A test run starts hundreds of members, and
- * compiling is a third of each start. Node has such a cache of its own only from version 22.
+ * Caches the compiled code of a large bundle beside it, because a test run starts hundreds of
+ * members. Node has such a cache of its own only from version 22.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire, Module } from 'node:module';
