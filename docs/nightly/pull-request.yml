@@ -8,7 +8,7 @@ concurrency: { group: 'regressions-${{ github.ref }}', cancel-in-progress: true 
 jobs:
   compare:
     runs-on: ubuntu-latest
-    # The search takes 20 minutes. Failures that are not decided by then get up to 60 more.
+    # The tests take 20 minutes. Failures that are not decided by then get up to 60 more.
     timeout-minutes: 100
     steps:
       - uses: actions/checkout@v6
