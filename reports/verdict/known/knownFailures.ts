@@ -1,7 +1,7 @@
 /**
  * Finds the entries of known.yaml that name each result of a run.
  *
- * An entry with the key `finding` names one defect in any check. One with `promise` names a check,
+ * An entry with the key `finding` names one defect in any check. One with `check` names a check,
  * whatever makes it fail. One with `release` names each defect that we list for a release of etcd.
  */
 import { normalize } from 'node:path';

@@ -1,5 +1,6 @@
 /** Tests parsing of hand-written known.yaml files. */
 import { KnownFailuresError, parseKnownFailures } from './knownFailures';
+import { knownLine } from './knownLines';
 import { unmatchableNotes } from './knownNotes';
 
 it.each(['', '\n', '# Nothing yet.\n', '---\n# Nothing yet.\n', '[]'])(
@@ -23,7 +24,15 @@ it('parseKnownFailures reads entries with a signature, with a check id, and plai
   ]);
 });
 
+it('the key check and the earlier key promise are read alike, and check is written', () => {
+  const line = '- { check: "watch-*", reason: later, until: 2027-03-31 }';
+  const entries = parseKnownFailures(`${line}\n${line.replace('check', 'promise')}`);
+  expect(entries.map(({ promise }) => promise)).toEqual(['watch-*', 'watch-*']);
+  expect(entries.map(knownLine)).toEqual([line, line]);
+});
+
 it.each([
+  ['- { check: a, promise: b, reason: b, until: 2027-03-31 }', 'has "check" twice'],
   ['- *-alive', 'put the pattern in quotes: "*-alive"'],
   ['- { promise: *-alive, reason: b, until: 2027-03-31 }', 'in quotes: "*-alive"'],
   ['- { finding: a, reason: b, until: 2027-02-30 }', 'until "2027-02-30" is not a valid date'],
@@ -32,7 +41,7 @@ it.each([
   ['- reason:\n  finding: a\n  until: 2027-03-31', 'reason is empty'],
   ['- reason: #123\n  finding: a\n  until: 2027-03-31', '"#" begins a comment'],
   ['- { finding: a, reason: b, c, until: 2027-03-31 }', 'has a comma in quotes'],
-  ['- { promise: [a, b], reason: b, until: 2027-03-31 }', 'promise must be a single value'],
+  ['- { promise: [a, b], reason: b, until: 2027-03-31 }', 'check must be a single value'],
   ['- { finding: [a, b], reason: b, until: 2027-03-31 }', 'finding must be a single value'],
   ['- { promise: a }', 'no reason and no until'],
   ['- { finding: a, promise: a, reason: b, until: 2027-03-31 }', 'keep one of them'],

@@ -106,7 +106,8 @@ function explanationOf({ code, message }: YAMLError, line = ''): string {
 function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Reject): KnownFailure {
   const entry: Record<string, string | readonly string[]> = {};
   for (const { key, value: rawValue } of map.items) {
-    const name = String(key);
+    // Earlier versions called a check a promise.
+    const name = String(key) === 'promise' ? 'check' : String(key);
     if (!fields.includes(name)) {
       const hint = rawValue === null ? '; put a value that has a comma in quotes' : '';
       reject(key, `"${name}" is not one of the fields ${fields.join(', ')}${hint}`);
@@ -137,7 +138,8 @@ function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Rej
   if (missing.length > 0) {
     reject(map, `the entry has no ${missing.join(' and no ')}; it should look like ${EXAMPLE}`);
   }
-  return entry as unknown as KnownFailure;
+  const { check, ...rest } = entry;
+  return { ...rest, ...(check && { promise: check }) } as KnownFailure;
 }
 
 function hintForEmpty(name: string, value: Scalar | null): string {

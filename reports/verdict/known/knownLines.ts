@@ -14,7 +14,7 @@ export interface KnownFailure {
   readonly facts?: readonly string[] | undefined;
   /** A release such as `etcd 3.7.5`, whose listed defects it accepts. */
   readonly release?: string;
-  /** The id of a check, as in `result.json`; `*` matches any text. */
+  /** The id of a check, as in `result.json`; `*` matches any text. Its key is `check`. */
   readonly promise?: string;
   readonly reason: string;
   /** The last day on which the entry applies: `2027-03-31`. Without it, it never expires. */
@@ -29,7 +29,7 @@ export interface KnownFailure {
 /** The keys of an entry, in the order in which they are written. It has one of the first three. */
 export const entryFields = [
   'finding',
-  'promise',
+  'check',
   'release',
   'reason',
   'until',
@@ -90,8 +90,9 @@ export function joinedEntry(all: readonly KnownFailure[]) {
 }
 
 export function knownLine(entry: KnownFailure): string {
+  const values = { ...entry, check: entry.promise };
   const fields = entryFields.flatMap((name) => {
-    const { [name]: value = [] } = entry;
+    const { [name]: value = [] } = values;
     if (typeof value === 'string') return `${name}: ${yamlScalar(value)}`;
     return value.length === 0 ? [] : `${name}: [${value.map(yamlScalar).join(', ')}]`;
   });

@@ -38,7 +38,7 @@ export function whyUnmatchable({ finding, promise }: KnownFailure): string | und
     return `raft-crucible cannot recognize that issue; ${advice}`;
   // An entry that is a plain string may also name a check.
   if (promise !== undefined) return undefined;
-  if (/[*/]/.test(finding)) return 'a check id or a pattern needs the key "promise"';
+  if (/[*/]/.test(finding)) return 'a check id or a pattern needs the key "check"';
   return /^[A-Z]\w* \w+ \w+ /.test(finding)
     ? `that is a title, not a signature; ${advice}`
     : undefined;

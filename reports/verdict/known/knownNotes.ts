@@ -50,7 +50,7 @@ function noteOn(
   if (isRefuted && !entry.release)
     return (
       `the known failure ${name} accepts nothing, because its plans pass: ` +
-      `delete it and its stored plans`
+      `delete it and its plans`
     );
   if (verdict === 'ok' && !name.includes('*'))
     return `${id} passed: remove its known failure entry, unless the failure depends on timing`;
