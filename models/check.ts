@@ -147,6 +147,8 @@ export interface FindingDetails {
   readonly fault?: PrecedingFault;
   /** The faults that remained in its plan, if that was shrunk to the end. */
   readonly neededFaults?: readonly string[];
+  /** Set if the shrinking of its plan was cut short, which a replay continues. */
+  readonly isUnfinished?: true;
   /** Quantities by name, such as `lost` for the number of lost writes. */
   readonly counts?: Readonly<Record<string, number>>;
   readonly expected?: string;

@@ -20,6 +20,15 @@ import { WORKLOADS } from './kinds/workloads';
 export const partNames = [SIMULATION, API, EXPLORE, REQUESTS, SITUATIONS, WORKLOADS];
 /** This name selects the situations of the leak check. */
 export const LEAKS = leakTest.name;
+export const partDescriptions: Readonly<Record<string, string>> = {
+  [SIMULATION]: "The reference store keeps Raft's invariants on a simulated network and disk",
+  [API]: 'The conformance table: each call of the API works as documented, or is rejected',
+  [EXPLORE]: 'Generated tests, which combine random requests, settings and faults',
+  [REQUESTS]: 'Random requests get the responses that etcd should give, and crash no member',
+  [SITUATIONS]: 'All short tests: each brings a cluster into one rare state',
+  [WORKLOADS]: 'All workloads: clients work while members are killed, paused and partitioned',
+  [LEAKS]: 'Repeated requests and faults leave no memory, goroutines or open files behind',
+};
 export const allWorkloadNames = [...workloadNames, API_SERVER_TEST_NAME];
 export const situationNames = situations.map(({ name }) => name);
 export const basicSituations = situations.filter((test) => hasTag(test, 'basic'));
@@ -32,8 +41,11 @@ export const testNames = [...new Set([...verifyNames, ...scenarioNames])];
 
 /** The work is the same on every machine, and for every store. `operations` is for a workload. */
 export const usualWork = { seeds: 25, cases: CASES_DEFAULT, sequences: 100, operations: 3_000 };
-/** The fixed requests, which find most crashes, cost more than these drawn ones. */
-export const quickWork = { cases: 5, sequences: 15 };
+/**
+ * The fixed requests, which find most crashes, cost more than these drawn ones. A slow plan can take
+ * minutes to shrink, so that is left to a replay.
+ */
+export const quickWork = { cases: 5, sequences: 15, shrinkSeconds: 15 };
 /** The time that the timed scenarios share if there is no deadline. */
 export const TIMED_MINUTES = 5;
 

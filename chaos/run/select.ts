@@ -119,14 +119,21 @@ export function select(preset: Preset, flags: Selectors, simulate: Simulate): Su
 function withQuickRun(suite: Suite, { only = [], step = [], profile, clients }: Selectors): Suite {
   const named = [...only, ...step];
   const series = { scenarios: [], seconds: 0, amongOthers: { isFirstSlice: true } };
-  const steps = [
+  const own = [
     situationsTest(undefined, undefined, basicSituations),
     tableTest(),
     requestsFor(profile, { count: quickWork.sequences }),
     ...quickScenarios(profile, clients).map((scenario) => scenarioTest(scenario, series)),
-    casesTest(quickWork.cases, false),
+    // One plan with several rounds can take as long as the rest of the run.
+    casesTest(quickWork.cases, false, false),
   ].filter(({ name }) => named.length === 0 || named.includes(name));
-  return { ...suite, tests: [...steps, ...suite.tests], partsWithin: () => quickNames };
+  const { shrinkSeconds } = quickWork;
+  return {
+    ...suite,
+    tests: [...own, ...suite.tests],
+    partsWithin: () => quickNames,
+    shrinkSeconds,
+  };
 }
 
 function withFullRun(suite: Suite, flags: Selectors, simulate: Simulate): Suite {

@@ -103,6 +103,8 @@ export interface Schedule {
   readonly tests: readonly Test[];
   /** Returns the order of the first slices, if the run is breadth first. Default: it is not. */
   readonly partsWithin?: (deadlineSeconds: number | undefined) => readonly string[] | undefined;
+  /** The time in which all failures are shrunk, without a deadline. Default: the worst get more. */
+  readonly shrinkSeconds?: number;
   /** Whether the tests run one at a time, and each prints its own result. Default false. */
   readonly isSerial?: boolean;
 }
@@ -116,7 +118,7 @@ export const silence: Progress = { update: () => undefined, line: () => undefine
 
 /** After an interrupt or at the deadline, the outcomes have the results so far. */
 export async function runTests(
-  { tests, partsWithin, isSerial = false }: Schedule,
+  { tests, partsWithin, shrinkSeconds, isSerial = false }: Schedule,
   options: SessionOptions,
 ): Promise<readonly Tested[]> {
   const { build, settings, deadlineSeconds, progress, machine } = options;
@@ -125,6 +127,7 @@ export async function runTests(
     claimedSeconds: options.claimedSeconds,
     overtimeSeconds: options.overtimeSeconds,
     parts: partsWithin?.(deadlineSeconds),
+    shrinkSeconds,
     isSerial: isSerial || build.choice.kind === 'endpoints',
     signal: settings.signal,
     machine,

@@ -49,6 +49,8 @@ export interface RunSettings<Earlier = unknown> {
 }
 
 export interface ExploreWork {
+  /** Whether a plan may have several rounds and closing steps. Default true. */
+  readonly mayBeLong?: boolean;
   /** How many cases must reach a verdict. Default 60, or 20 in a short run. */
   readonly cases: number;
   /** Whether there is time for more. Default: until the test's time is up. */

@@ -41,8 +41,8 @@ import type { Search } from './search';
 
 export const casesCheck = defineCheck({
   id: 'generated-cases',
-  title: 'In generated cases with any requests and faults, the store behaves as etcd should',
-  failureTitle: 'A generated case failed',
+  title: 'In generated tests with any requests and faults, the store behaves as etcd should',
+  failureTitle: 'A generated test failed',
   category: 'other',
   evidence: { operations: 1, 'compared responses': 1 },
 });
@@ -51,7 +51,7 @@ export const casesCheck = defineCheck({
 export const workCheck = defineCheck({
   ...casesCheck,
   id: 'cases-completed',
-  title: 'The search completed its generated cases',
+  title: 'Enough generated tests ran to a verdict',
 });
 
 export function triggerOf(steps: readonly Step[]): Trigger {
@@ -81,7 +81,7 @@ function unfinishedNote({ plan, knownBy }: Defect): readonly string[] {
 }
 
 function describeReplays({ replays: { runs, failures }, knownBy }: Defect): string {
-  if (knownBy === 'plan') return 'This defect is known from a stored plan.';
+  if (knownBy === 'plan') return 'This is the plan of an accepted finding.';
   if (knownBy === 'build') return 'This plan failed on both builds.';
   if (runs > 0) return `This plan failed again in ${failures} of ${counted(runs, 'replay')}.`;
   if (knownBy === 'name') return 'This crash is accepted, so its plan was not shrunk.';
@@ -156,8 +156,9 @@ export function withPlan(finding: Finding, defect: Defect): Finding {
   const faults = plan.steps
     .filter(hasFault)
     .map((step) => (('fault' in step && step.fault) || step).f);
-  const needs = !plan.isUnfinished &&
-    defect.replays.failures > 0 && { neededFaults: [...new Set(faults)] };
+  const needs = plan.isUnfinished
+    ? ({ isUnfinished: true } as const)
+    : defect.replays.failures > 0 && { neededFaults: [...new Set(faults)] };
   const named = { ...finding, ...names, ...marks, ...needs, ...(builds && { builds }) };
   if (knownBy === 'name') return named;
   return { ...named, plan: storedText ?? planText(plan, shownBy(defect, named)) };
@@ -243,7 +244,7 @@ export function workResult(
   const pending = pendingResult(check, search, evidence);
   if (pending !== undefined) return pending;
   if (totals.cases >= casesMin) return passed(needing(check, { cases: casesMin }), evidence);
-  const reason = `only ${totals.cases} of the ${casesMin} cases that a pass needs had a verdict`;
+  const reason = `only ${totals.cases} of the ${casesMin} required generated tests had a verdict`;
   const reasons = [reason, stopReason ?? doubts[0]?.reason].filter(Boolean);
   return inconclusive(check, evidence, reasons.join('; '));
 }
@@ -299,10 +300,10 @@ export function notesOf({ coverage, doubts, totals }: Search, scope: Scope): rea
   const covered = `${groupDigits(count - missing.length)} of the ${pairs}`;
   const rest = missing.length === 0 ? '' : `; more --minutes would add ${listed(missing, 3)}`;
   return [
-    `explore: ${groupDigits(totals.cases)} cases covered ${covered}${rest}`,
+    `explore: ${groupDigits(totals.cases)} generated tests covered ${covered}${rest}`,
     ...(absent.length > 0 ? [`explore: not drawn on this target: ${listed(absent)}`] : []),
     ...(doubts.length > 0
-      ? [`explore: ${counted(doubts.length, 'case')} had no verdict; see explore/inconclusive.txt`]
+      ? [`explore: ${counted(doubts.length, 'test')} had no verdict; see explore/inconclusive.txt`]
       : []),
   ];
 }

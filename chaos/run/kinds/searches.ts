@@ -124,7 +124,7 @@ export function requestsTest(wanted: Amount, givenRows?: Outcomes): Test {
 }
 
 /** It gets all spare time. A comparison with a deadline needs fewer cases, unless `isExact`. */
-export function casesTest(cases: number, isExact: boolean): Test {
+export function casesTest(cases: number, isExact: boolean, mayBeLong = true): Test {
   const named = (result: CheckResult): CheckResult => ({
     ...result,
     id: `${EXPLORE}/${result.id === 'played' ? casesCheck.id : result.id}`,
@@ -145,6 +145,7 @@ export function casesTest(cases: number, isExact: boolean): Test {
       const work = {
         cases: isTimed ? Math.min(SHORT_CASES, cases) : cases,
         flaws: flawsIn(session, rowsIn(session)),
+        mayBeLong,
         hasTime: () => (isTimed ? scheduler.secondsLeft : secondsLeft()) > finishSeconds,
       };
       const listeners = { onProgress: report, onNotice: progress.line };

@@ -209,7 +209,7 @@ it('progress names what is running, even while a job reports nothing', async () 
     { name: 'talking', run },
   ];
   await spansOf(specs, { onProgress: (text, parts) => lines.push([text, ...parts].join('; ')) });
-  expect(lines).toContain('5 s, 0 of 2 tests done; silent; talking: 3 faults');
+  expect(lines).toContain('5 s, 0% done; silent; talking: 3 faults');
 });
 
 it('the time left follows the pace of a job that is ten times as slow as usual', async () => {
@@ -219,7 +219,7 @@ it('the time left follows the pace of a job that is ten times as slow as usual',
       await pause(30_000).then(() => report('slow', done / 20));
   };
   await spansOf([{ name: 'slow', seconds: 60, run }], { onProgress: (text) => lines.push(text) });
-  expect(lines).toContain('301 s, about 5 min left, 0 of 1 tests done');
+  expect(lines).toContain('301 s, about 5 min left, 0% done');
 });
 
 it('no estimate is shown while its end keeps moving', async () => {
@@ -237,7 +237,7 @@ it('a part has one line, however many jobs it has, and its end is reported once'
     [1, 2, 3].map((takes) => ({ name: `a${takes}`, part: 'a', takes })),
     { onProgress: (_, parts) => lines.add(parts.join('|')), onPartEnd: (part) => ends.push(part) },
   );
-  expect([...lines].at(-1)).toBe('a: 2 of 3 tests done; a3');
+  expect([...lines].at(-1)).toBe('a: 66% done; a3');
   expect(ends).toEqual(['a']);
 });
 
@@ -340,3 +340,22 @@ it.each([
   ]);
   expect(spans.find(({ name }) => name === 'search')!.start).toBeCloseTo(start, 0);
 });
+
+it.each([
+  [undefined, [60, 60]],
+  [15, [15, 5]],
+])(
+  'with shrinkSeconds %s, two severe failures 10 s apart get %j s',
+  async (shrinkSeconds, expected) => {
+    const scheduler = new Scheduler({ machine: machineWith(), parts: ['a'], shrinkSeconds });
+    const seconds: number[] = [];
+    const run: Job['run'] = async ({ turn }) => {
+      seconds.push(turn!.shrinkMsLeft(true) / 1_000);
+      await pause(10_000);
+      seconds.push(turn!.shrinkMsLeft(true) / 1_000);
+    };
+    scheduler.add({ name: 'a', kind: 'generated', seconds: 10, run });
+    await Promise.all([scheduler.run(), jest.runAllTimersAsync()]);
+    expect(seconds).toEqual(expected);
+  },
+);

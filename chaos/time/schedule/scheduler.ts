@@ -31,6 +31,8 @@ export interface SchedulerOptions {
   readonly overtimeSeconds?: (() => number) | undefined;
   /** Makes the run breadth first, with the first slices of these parts in this order. */
   readonly parts?: readonly string[] | undefined;
+  /** The time in which all failures are shrunk, without a deadline. Default: the worst get more. */
+  readonly shrinkSeconds?: number | undefined;
   /** Whether jobs run one at a time, as they must on a cluster that they share. Default false. */
   readonly isSerial?: boolean;
   readonly signal?: AbortSignal | undefined;
@@ -46,7 +48,7 @@ const LANES_PER_CORE = 2;
 /** A job that has run this long has had its first slice, however little the store let it do. */
 const SLICE_SECONDS = 30;
 /** How long a breadth-first run without a deadline shrinks each worst failure, and all others. */
-const shrinkSeconds = { worst: 60, others: 30 };
+const usualShrinkSeconds = { worst: 60, others: 30 };
 
 export class Scheduler {
   private queue: Job[] = [];
@@ -202,9 +204,11 @@ export class Scheduler {
         return !this.isFirstRound;
       },
       shrinkMsLeft: (isAmongWorst) => {
-        this.shrinkEndMs ??= performance.now() + shrinkSeconds.others * 1_000;
+        const { shrinkSeconds: limit } = this.options;
+        this.shrinkEndMs ??= performance.now() + (limit ?? usualShrinkSeconds.others) * 1_000;
         if (this.endMs < Infinity) return this.endMs - performance.now();
-        return isAmongWorst ? shrinkSeconds.worst * 1_000 : this.shrinkEndMs - performance.now();
+        if (isAmongWorst && limit === undefined) return usualShrinkSeconds.worst * 1_000;
+        return this.shrinkEndMs - performance.now();
       },
       isContested: () =>
         this.queue.some((job) => job.kind !== 'repeat' && !this.isAlone(job)) ||

@@ -34,13 +34,13 @@ export class Status {
     return `${Math.round(elapsed)} s${isStable && left > 0 ? `, about ${text} left` : ''}`;
   }
 
-  /** Returns a text such as `12 of 85 tests done`. A repeat in spare time is not counted. */
+  /** Returns a text such as `14% done`, as only the result counts checks. Repeats are left out. */
   describeWork(queue: readonly Job[], part?: string): string {
     const counts = (job: Job): boolean =>
       job.kind !== 'repeat' && (part === undefined || partOf(job) === part);
     const done = this.ended.filter(counts).length;
     const left = [...this.running.keys(), ...queue].filter(counts).length;
-    return `${done} of ${done + left} tests done`;
+    return `${left === 0 ? 100 : Math.floor((100 * done) / (done + left))}% done`;
   }
 
   describeParts(queue: readonly Job[]): readonly string[] {

@@ -1,5 +1,6 @@
 /** `crucible replay`: reruns the plan of a failure on a cluster, the simulator or a Go node. */
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
+import { sep } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
 import { EXPLORE } from '../../../chaos';
@@ -21,7 +22,10 @@ import { runChaos, scenarioFlags } from './chaos';
 import { nodeFlags, simulateNode } from './simulateNode';
 
 const helpSections = [
-  paragraph('On a cluster, a plan runs up to 10 times, or until it fails.'),
+  paragraph(
+    'On a cluster, a plan runs up to 10 times, or until it fails. ' +
+      'If its shrinking was cut short, the replay continues that.',
+  ),
   examples(
     ['A finding, on your fixed build of etcd', 'crucible replay plan.json etcd:bin/etcd'],
     ['A failure of the simulator, with its events', 'crucible replay replay.json --log'],
@@ -80,8 +84,10 @@ async function replay(
   if (node === undefined && !isSimulatorFailure(plan)) {
     requireOnly(command, scenarioFlags, 'the plan of a cluster');
     settleTarget(command, command.args.slice(1));
-    const options = { ...command.opts<OptionsOf<typeof scenarioFlags>>(), plan };
-    return runChaos([EXPLORE], options, invocationOf(command, [plan]));
+    // The replay is a run of its own, so `latest` is about to lead elsewhere.
+    const file = plan.split(sep).includes('latest') ? realpathSync(plan) : plan;
+    const options = { ...command.opts<OptionsOf<typeof scenarioFlags>>(), plan: file };
+    return runChaos([EXPLORE], options, invocationOf(command, [file]));
   }
   const subject = node === undefined ? 'a failure of the simulator' : 'a Go node';
   if (target !== undefined) throw new UsageError(`a target does not apply to ${subject}`);

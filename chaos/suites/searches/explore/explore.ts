@@ -51,7 +51,7 @@ const NOTICE_LENGTH_MAX = 300;
 
 export const exploreTest: LongTest = {
   name: EXPLORE,
-  promise: 'Generated cases that combine any requests, settings and faults find no defect',
+  promise: 'Generated tests that combine any requests, settings and faults find no defect',
   needs: [],
   clusterOptions: { memberCount: 1, electionMs: 100, partitions: false },
   seconds: 15,
@@ -60,7 +60,8 @@ export const exploreTest: LongTest = {
     const opened = await openExecutor(stage, context, EXPLORE);
     await using executor = opened.executor;
     const otherBuild = otherBuildOf(executor, stage, context.earlier);
-    const cases = { drawn: plans(opened.scope), hasRoom: roomFor(context) };
+    const drawn = plans(opened.scope, context.work?.mayBeLong);
+    const cases = { drawn, hasRoom: roomFor(context) };
     return await explore({ ...opened, ...cases, otherBuild }, stage, context);
   },
 };
@@ -113,10 +114,10 @@ export async function explore(
     },
     onDefect: (defect) => {
       const size = counted(defect.plan.steps.length, 'step');
-      const state = defect.plan.isUnfinished ? 'with' : 'shrunk to';
-      stage.options.onNotice?.(
-        `case ${defect.caseNumber}, ${state} ${size}: ${findingOfDefect(defect).title}`,
-      );
+      const state = defect.plan.isUnfinished
+        ? `has ${size}, not fully shrunk`
+        : `shrunk to ${size}`;
+      stage.options.onNotice?.(`plan ${state}: ${findingOfDefect(defect).title}`);
     },
   });
   const stored = search.replayed.map(({ plan }) => plan);
@@ -198,5 +199,6 @@ export function roomFor(
 function describeProgress({ totals, triage }: Search): string {
   const { defects } = triage.register;
   const shrinking = totals.attempts === 0 ? '' : `, ${counted(totals.attempts, 'run')} to shrink`;
-  return `${counted(totals.cases, 'case')}, ${counted(defects.length, 'defect')}${shrinking}`;
+  const tests = counted(totals.cases, 'generated test');
+  return `${tests}, ${counted(defects.length, 'finding')}${shrinking}`;
 }
