@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { diagnose, type RunReport } from '../../reports';
 import { launchBrowser, openRunPage, pixelsOf } from '../../reports/write/page/testing';
 import { writeHtml } from '../../reports/write/html/html';
-import { counted } from '../../src/base/helpers/words';
 import { palettePng } from './palettePng';
 
 /** The text stays legible when a README shows this width at 850 px. */
@@ -37,15 +36,15 @@ function withoutVulnerabilityTitles(report: RunReport): RunReport {
     throw new Error('the first finding is a possible vulnerability, which must not be published');
   }
   const withheld = causes.filter((one) => one.vulnerability);
-  const hidden = new Set(withheld.flatMap(({ properties }) => properties));
-  // Without their places the crashes would have one title, so they share one row.
-  const title = `Requests crash a member in ${counted(withheld.length, 'place')}`;
   const properties = report.properties.map((result) => {
-    if (!hidden.has(result)) return result;
+    // Each crash keeps a row, so that the findings have the same numbers as in the terminal.
+    const number = 1 + withheld.findIndex((one) => one.properties.includes(result));
+    if (number === 0) return result;
     if (result.finding === undefined) throw new Error('the run was stored by an older version');
     const crash = { ...result.finding.crash!, reason: '' };
+    const title = `A request crashes a member; details withheld (${number} of ${withheld.length})`;
     // The results of the controls would title the crash by its request.
-    const finding = { ...result.finding, title, signature: 'crash', crash, controls: {} };
+    const finding = { ...result.finding, title, signature: `crash-${number}`, crash, controls: {} };
     return { ...result, finding };
   });
   return { ...report, properties };

@@ -7,7 +7,7 @@ import { hasVerdict } from '../../reports/result/runReport';
 import { firstResult } from '../../src/base/helpers/lists';
 import { emptyReport, reportOf } from './report';
 import { withExplanations } from './explanations';
-import { fullRunNote, stepNotes } from './quickNotes';
+import { quickNotes } from './quickNotes';
 import type { Suite } from './select';
 import { type SessionOptions, type Tested } from './test';
 
@@ -35,7 +35,8 @@ export function collect(
   const { members } = ofRuns.target;
   const validated = firstResult(all, (one) => one.validated);
   const properties = [...all.flatMap(({ checks = [] }) => checks), ...ofRuns.properties];
-  const workNotes = preset === 'quick' ? stepNotes(all) : all.flatMap(({ notes = [] }) => notes);
+  const workNotes =
+    preset === 'quick' ? quickNotes(all, choice) : all.flatMap(({ notes = [] }) => notes);
   const histories = ofRuns.histories.filter(({ file }) => file !== undefined || preset !== 'full');
   return {
     ...ofRuns,
@@ -48,7 +49,6 @@ export function collect(
       ...ofRuns.notes,
       ...new Set(all.flatMap(({ warnings = [] }) => warnings)),
       ...workNotes,
-      ...(preset === 'quick' ? [fullRunNote(choice, settings.profile)] : []),
       ...(preset === 'chaos' ? [] : joinHistories(histories, settings.directory)),
     ],
     workNotes,

@@ -8,6 +8,7 @@ import { nightlyFindings } from '../nights/findings';
 import { nightsOf } from '../nights/nights';
 import type { PropertyResult, RunReport, Verdict } from '../result/runReport';
 import { diagnose } from '../verdict/diagnose';
+import { renderDiagnosis } from '../write/screen';
 import { defectsListedFor, listedDefectOf, savedPlansOf } from './listedDefects';
 import { legacyFailure, reportWith } from '../verdict/testing';
 import { upstreamIssues } from './upstreamIssues';
@@ -38,6 +39,24 @@ describe('a listed defect', () => {
     [etcd('3.7.5'), undefined, findingWith({ traits: ['damaged data'] })],
   ])('is the certain match of a failure on %j: %s', (store, id, finding) => {
     expect(listedDefectOf('generated-cases', finding, store)).toBe(id);
+  });
+
+  it('gives its name to a crash that it explains, but only on a release that has it', () => {
+    const crash = { process: 'm1', exit: '2', isPanic: true, function: 'a.UpdateAttributes' };
+    const finding = findingWith({
+      crash,
+      trigger: 'fault',
+      traits: ['lost rename:member/snap/db'],
+    });
+    const textOn = (version: string): string => {
+      const report = { ...reportWith({ ...failure, finding }), target: etcd(version) };
+      return renderDiagnosis(report, { colours: false, columns: 200 });
+    };
+    expect(textOn('3.7.5')).toMatch(/^1 .* \(etcd:loss-after-snapshot\)\n/);
+    expect(textOn('3.7.5')).toMatch(
+      /^ +defect +etcd:loss-after-snapshot: A member silently lacks/m,
+    );
+    expect(textOn('3.4.23')).not.toContain('loss-after-snapshot');
   });
 
   it('leaves an unreported crash its signature and its label as a vulnerability', () => {

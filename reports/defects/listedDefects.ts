@@ -7,9 +7,11 @@ import {
   candidateIssues,
   clusterSizeOf,
   currentName,
+  describeIssue,
   issueWithId,
   upstreamOf,
   type TestedStore,
+  type Upstream,
 } from './upstream';
 import type { UpstreamIssue } from './upstreamIssue';
 
@@ -33,6 +35,17 @@ export function listedNamesOf(finding: Finding): readonly string[] {
   const matches = ({ isShownBy, isCauseOf }: NamedDefect): boolean =>
     isCauseOf?.(finding) === true || (finding.differsFrom === undefined && isShownBy(finding));
   return namedDefects.filter(matches).map(({ id }) => id);
+}
+
+/** Returns the first defect of the store's release by whose name known.yaml accepts a finding. */
+export function namedDefectOf(
+  finding: Finding,
+  store: TestedStore,
+  isAbsent: (id: string) => boolean,
+): Upstream | undefined {
+  const names = listedNamesOf(finding).filter((id) => !isAbsent(id));
+  const defect = defectsListedFor(store).find(({ id }) => names.includes(id));
+  return defect && describeIssue(defect);
 }
 
 /** Returns the id of the defect that a failure certainly matches on the store's release. */

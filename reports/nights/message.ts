@@ -116,7 +116,7 @@ export function messageOf(all: Nights, acceptCommand?: string): string {
     ...details,
     ...new Set(runs.flatMap(buildLines)),
     ...environmentChanges(all).map((change) => `Changed since the night before: ${change}`),
-    ...(caseCount > 0 ? [`Ran ${counted(caseCount, 'generated case')}.`] : []),
+    ...(caseCount > 0 ? [`Ran ${counted(caseCount, 'generated test')}.`] : []),
     ...nextSteps(all, acceptCommand),
   ];
   return lines.map(escapeChat).join('\n');

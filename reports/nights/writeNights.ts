@@ -4,6 +4,7 @@ import { join, relative, resolve, sep } from 'node:path';
 
 import type { Verdict } from '../result/runReport';
 import { writeAtomically } from '../../src/base/runtime/writeAtomically';
+import { withMovableFolder } from '../write/html/findingDetails';
 import { writeNightsPage } from './nightsPage';
 import { writeNightsSummary } from './nightsSummary';
 import { withTrendChecks } from './backupTrend';
@@ -56,7 +57,8 @@ export function writeNights(
     'index.html': join(directory, 'index.html'),
     'summary.md': join(directory, 'summary.md'),
   };
-  writeAtomically(paths['index.html'], writeNightsPage(all, runs, base, isOnlyNew));
+  const page = writeNightsPage(all, runs, base, isOnlyNew);
+  writeAtomically(paths['index.html'], withMovableFolder(page, directory));
   writeAtomically(paths['summary.md'], writeNightsSummary(all));
   return {
     paths,

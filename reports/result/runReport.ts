@@ -399,6 +399,10 @@ export function reportHeadline(
 /** Labels for the counts whose names in result.json would be unclear to a reader. */
 const countLabels = new Map([
   ['played', 'runs'],
+  ['cases', 'generated tests'],
+  ['inconclusive cases', 'inconclusive tests'],
+  ['failed cases', 'failed tests'],
+  ['first failed case', 'run until the first failure'],
   ['broken promises', 'failed checks'],
 ]);
 

@@ -17,6 +17,7 @@ import { hasTargets } from './overview';
 import { reproduceCommand } from '../result/reproduceCommand';
 import { joinedCauses } from './joinedCauses';
 import type { RootCause } from './rootCause';
+import { isRefuted, namedDefectOf } from '../defects/listedDefects';
 import { issueWithId, type Upstream } from '../defects/upstream';
 import { publicTitle, vulnerabilityOf } from './vulnerability';
 import { shortened } from '../../src/base/helpers/words';
@@ -115,7 +116,9 @@ function causeOf(
   const symptoms = effects.map(({ property }) => property);
   // Look for a vulnerability only among the failures that no upstream issue explains.
   const unexplainedFailures = [...(issue === undefined ? roots : []), ...effects];
-  const vulnerability = vulnerabilityOf(unexplainedFailures, witness.origin?.target ?? run.target);
+  const store = witness.origin?.target ?? run.target;
+  const vulnerability = vulnerabilityOf(unexplainedFailures, store);
+  const isAbsent = (id: string): boolean => isRefuted(id, run, witness.target);
   // Several tests may show one defect, and not all of them have control runs.
   const measured = roots.map((one) => one.finding).find(({ controls }) => controls) ?? finding;
   const title = vulnerability ? publicTitle(witness) : finding.title;
@@ -143,6 +146,7 @@ function causeOf(
     when: describeTiming(finding),
     effect: describeEffect(measured),
     upstream,
+    knownDefect: store && !issue ? namedDefectOf(finding, store, isAbsent) : undefined,
     trigger: measured.trigger ?? 'unknown',
     triggerText: describeTrigger(measured, run.target?.hasOwnApi),
     crashTitle: issue === undefined ? crashTitleOf(measured) : undefined,

@@ -23,6 +23,8 @@ export interface RootCause {
   /** The impact, as far as it was measured; empty if it was not. */
   readonly effect: string;
   readonly upstream: Upstream | undefined;
+  /** The known defect without an upstream issue, by whose name known.yaml can accept this one. */
+  readonly knownDefect?: Upstream | undefined;
   readonly trigger: Trigger | 'unknown';
   /** Who or what can trigger the defect, as far as that was measured. */
   readonly triggerText: string;

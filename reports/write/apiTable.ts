@@ -47,7 +47,7 @@ const apiNames = { etcd: 'the etcd API', kubernetes: "Kubernetes' part of the et
 /** The overview names this many rows that are wrong. The table has all of them. */
 const NAMED_MAX = 5;
 
-/** Counts the results: `40 of 75 behaviours work, 30 unsupported, 5 wrong`. */
+/** Counts the results: `40 of 75 rows work, 30 unsupported, 5 wrong`. */
 function tally(results: readonly ApiResult[]): string {
   const count = (wanted: string): number => results.filter((one) => one === wanted).length;
   const others = Object.entries(looks).flatMap(([result, { label }]) =>
@@ -55,9 +55,7 @@ function tally(results: readonly ApiResult[]): string {
       ? []
       : `${count(result)} ${result === 'differs' ? 'different from etcd' : label}`,
   );
-  return [`${count('works')} of ${counted(results.length, 'behaviour')} work`, ...others].join(
-    ', ',
-  );
+  return [`${count('works')} of ${counted(results.length, 'row')} work`, ...others].join(', ');
 }
 
 function storeOf({ target, version }: ApiTable): string {
@@ -123,11 +121,10 @@ function areasOf({ findings }: ApiTable): readonly (readonly [string, readonly A
   return [...groupBy(findings, ({ area }) => area)];
 }
 
-/** Says what works and, if it `isFull`, in which areas. */
-export function apiOverview(api: ApiTable, isFull = true): readonly string[] {
+/** Says what works and in which areas. */
+export function apiOverview(api: ApiTable): readonly string[] {
   const counts = `In ${apiNames[api.profile]}, ${tally(api.findings.map(({ result }) => result))}`;
   const coverage = api.kubernetesVersions ? ` ${coverageOf(api)}.` : '';
-  if (!isFull) return [`${counts}.${coverage}`];
   const areas = areasOf(api).map(([area, rows]) => {
     return `${area} ${rows.filter(({ result }) => result === 'works').length} of ${rows.length}`;
   });

@@ -22,7 +22,11 @@ const [REPORT, SCRIPT, PLAN] = ['report.md', 'reproduce.sh', 'plan.json'];
 /** Returns the paths, relative to the run, for the finding with this number. */
 export function bugReportPaths({ vulnerability }: RootCause, number: number) {
   const folder = `${FOLDER}/${number}${vulnerability ? '-private' : ''}`;
-  return { report: `${folder}/${REPORT}`, script: `${folder}/${SCRIPT}` };
+  return {
+    report: `${folder}/${REPORT}`,
+    script: `${folder}/${SCRIPT}`,
+    plan: `${folder}/${PLAN}`,
+  };
 }
 
 function setupSection(cause: RootCause, run: RunReport): readonly string[] {
@@ -55,7 +59,7 @@ export function bugReportOf(cause: RootCause, run: RunReport): string {
     ? `etcd documents this under [${guarantee.title}](${guarantee.url}).`
     : "We know of no guarantee in etcd's documentation that covers this.";
   const details = findingDetails(cause).filter(([label]) =>
-    ['effect', 'trigger', 'where', 'upstream', 'issue'].includes(label),
+    ['effect', 'trigger', 'where', 'defect', 'upstream', 'issue'].includes(label),
   );
   const blocks = [
     vulnerability && `> **PRIVATE. Do not publish.** ${describeVulnerability(vulnerability)}`,
@@ -103,12 +107,11 @@ export function writeBugReports(run: RunReport, directory: string): void {
   mkdirSync(join(directory, FOLDER), { recursive: true });
   removeBugReports(join(directory, FOLDER));
   for (const [i, cause] of causes.entries()) {
-    const { report, script } = bugReportPaths(cause, i + 1);
+    const { report, script, plan } = bugReportPaths(cause, i + 1);
     const text = scripted(cause).counterexample?.script?.text;
     mkdirSync(dirname(join(directory, report)), { recursive: true });
     writeAtomically(join(directory, report), bugReportOf(cause, run));
     if (text !== undefined) writeAtomically(join(directory, script), text);
-    if (cause.finding.plan)
-      writeAtomically(join(directory, dirname(report), PLAN), cause.finding.plan);
+    if (cause.finding.plan) writeAtomically(join(directory, plan), cause.finding.plan);
   }
 }

@@ -23,10 +23,10 @@ import { describeVulnerability, publicTitle } from '../verdict/vulnerability';
 
 /** Returns the one-line headline of a finding. */
 export function causeTitle(cause: RootCause): string {
-  const { crashTitle: title = cause.title, target, upstream, vulnerability } = cause;
-  const issue =
-    upstream === undefined || upstream.condition !== undefined ? '' : ` (${upstream.id})`;
-  const intent = issue !== '' && upstream?.isIntended ? ' (documented or intended)' : '';
+  const { crashTitle: title = cause.title, target, upstream, knownDefect, vulnerability } = cause;
+  const match = knownDefect ?? (upstream?.condition === undefined ? upstream : undefined);
+  const issue = match === undefined ? '' : ` (${match.id})`;
+  const intent = match?.isIntended ? ' (documented or intended)' : '';
   const note = vulnerability === undefined ? intent : ' (possible vulnerability)';
   return `${target === undefined ? '' : `${target}: `}${title}${issue}${note}`;
 }
@@ -80,6 +80,7 @@ export type Detail = readonly [
     | 'effect'
     | 'where'
     | 'trigger'
+    | 'defect'
     | 'upstream'
     | 'issue'
     | 'remedy'
@@ -102,6 +103,7 @@ export function findingDetails(cause: RootCause): readonly Detail[] {
     seen,
     effect,
     upstream,
+    knownDefect,
     vulnerability,
     known,
     witness: { trial, expiry },
@@ -112,6 +114,7 @@ export function findingDetails(cause: RootCause): readonly Detail[] {
     effect,
     where: describeOccurrence(cause),
     trigger: cause.triggerText,
+    defect: knownDefect && `${knownDefect.id}: ${knownDefect.title}; ${knownDefect.versions}`,
     upstream: upstream && `${upstream.id}, ${upstreamDetails(upstream)}`,
     ...explanationDetails(cause),
     security: vulnerability && describeVulnerability(vulnerability),
@@ -149,7 +152,7 @@ export function verdictSummary(report: Summarized, causes: readonly RootCause[])
   const verdict = reportHeadline(report, false);
   const plans = changeCounts(report).join(', ');
   const summary = count === 0 ? verdict : `${counted(count, 'finding')}: ${verdict}`;
-  return plans === '' ? summary : `${summary}. Of the stored plans, ${plans}`;
+  return plans === '' ? summary : `${summary}. Of the plans of accepted findings, ${plans}`;
 }
 
 /** Returns the title of the most severe new finding, or else the verdict with counts. */

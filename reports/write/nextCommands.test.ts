@@ -1,3 +1,4 @@
+import { findingKinds, findingOf } from '../../models';
 import type { PropertyResult } from '../result/runReport';
 import { nextCommandLines, type RunFiles } from './nextCommands';
 import { legacyFailure, reportWith } from '../verdict/testing';
@@ -8,14 +9,14 @@ const passed: PropertyResult = { id: 'a', title: 'a', verdict: 'ok', evidence: {
 function commandsAfter(results: readonly PropertyResult[], known?: RunFiles['known'], fields = {}) {
   const report = { ...reportWith(...results), invocation, ...fields };
   const lines = nextCommandLines(report, { directory: 'my run', known });
-  return lines.filter((line) => line.startsWith(' ')).map((line) => line.trim());
+  return lines.filter((line) => !line.startsWith('#'));
 }
 
-it('after a finding, the commands show it, reproduce it and accept it', () => {
+it('after a finding, the commands show it, accept it and reproduce it', () => {
   expect(commandsAfter([legacyFailure('kill/agree', 'it broke')])).toEqual([
     "npx crucible report 'my run' --rows",
-    'npx crucible verify --quick --only kill',
     "npx crucible report 'my run' --known known.yaml --update-known --show",
+    'npx crucible verify --quick --only kill',
   ]);
 });
 
@@ -36,4 +37,18 @@ it('after a quick pass, the command runs all tests', () => {
 it('the findings of an interrupted run are not offered for acceptance', () => {
   const commands = commandsAfter([legacyFailure('a', 'x')], undefined, { isInterrupted: true });
   expect(commands.join()).not.toContain('--update-known');
+});
+
+it('a plan is replayed from its bug report, with a comment if that continues to shrink it', () => {
+  const details = { planFile: '/runs/1/plan-3.json', plan: '{}' };
+  const finding = {
+    ...findingOf(findingKinds.stale, { observed: 'x' }),
+    ...details,
+    isUnfinished: true,
+  } as const;
+  const report = { ...reportWith(legacyFailure('explore/a', 'x', { finding })), invocation };
+  expect(nextCommandLines(report, { directory: 'latest' }).slice(-2)).toEqual([
+    '# Reproduce finding 1, and continue to shrink its plan',
+    'npx crucible replay latest/findings/1/plan.json',
+  ]);
 });

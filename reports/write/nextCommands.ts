@@ -1,9 +1,12 @@
 /** The commands that a user is most likely to want after a run. */
+import { join } from 'node:path';
+
 import { shellWord } from '../../src/base/helpers/shell';
 import { commandLineOf, pastable, withOptions } from '../result/invocation';
 import { overallVerdict, type RunReport } from '../result/runReport';
 import { printable } from './terminal';
-import { diagnose } from '../verdict/diagnose';
+import { diagnose, type RootCause } from '../verdict/diagnose';
+import { bugReportPaths } from './bugReport';
 
 export interface RunFiles {
   readonly directory: string;
@@ -11,7 +14,19 @@ export interface RunFiles {
   readonly known?: { readonly path: string; readonly isUpdated: boolean } | undefined;
 }
 
-/** Returns each command below the line that says what it does. */
+/**
+ * Reproduces the first finding by the plan in its bug report. A replay that fails has its own plan
+ * in that place, so the command can be repeated even if `directory` is `latest`.
+ */
+function reproduction(cause: RootCause, directory: string): Record<string, string | undefined> {
+  const { planFile, plan, isUnfinished } = cause.finding;
+  if (!planFile || !plan) return { 'Reproduce finding 1': cause.again };
+  const copy = shellWord(join(directory, bugReportPaths(cause, 1).plan));
+  const purpose = `Reproduce finding 1${isUnfinished ? ', and continue to shrink its plan' : ''}`;
+  return { [purpose]: cause.again?.replace(shellWord(planFile), () => copy) };
+}
+
+/** Returns each command below a comment on what it does. Those that move `latest` come last. */
 export function nextCommandLines(
   report: RunReport,
   { directory, known }: RunFiles,
@@ -31,11 +46,11 @@ export function nextCommandLines(
   const commands = {
     'See every check and finding in full':
       properties.some(({ verdict }) => verdict !== 'ok') && `${show} --rows`,
-    'Reproduce finding 1': worst?.again,
     'Accept these findings, so that only new ones fail a run':
       failing.some(({ entry }) => entry) &&
       !report.isInterrupted &&
       `${show} --known ${shellWord(known?.path ?? 'known.yaml')} --update-known --show`,
+    ...(worst && reproduction(worst, directory)),
     'Run again, and fail only on new findings': isNewlyAccepted && again({}),
     'Run all tests':
       isPassed &&
@@ -48,6 +63,6 @@ export function nextCommandLines(
       }),
   };
   return Object.entries(commands).flatMap(([purpose, command]) =>
-    command ? [`${purpose}:`, `  ${printable(pastable(command))}`] : [],
+    command ? [`# ${purpose}`, printable(pastable(command))] : [],
   );
 }

@@ -33,6 +33,8 @@ import { operationsOf, reasonsOf } from '../verdict/overview';
 export interface ScreenOptions extends TerminalOptions {
   /** Whether to show every finding in full, and to list the known ones. Default false. */
   readonly isFull?: boolean;
+  /** The lists get shorter until the text has this many lines. Default: no limit. */
+  readonly linesMax?: number;
 }
 
 export interface CauseTextOptions {
@@ -105,7 +107,11 @@ export function causeLines(
   return [printable(causeTitle(cause)), ...details, ...linesToCopy(cause, columns)];
 }
 
-type Screen = ScreenOptions & { readonly columns: number };
+interface Screen extends ScreenOptions {
+  readonly columns: number;
+  /** The most items of any list. It is lowered to make the text fit. */
+  readonly listMax: number;
+}
 
 function isRegression({ witness }: RootCause): boolean {
   return witness.trial?.outcome === 'regression';
@@ -121,13 +127,14 @@ function headlineLines(cause: RootCause, index: number, screen: Screen): readonl
 }
 
 function findingLines(cause: RootCause, index: number, screen: Screen): readonly string[] {
-  const { columns, isFull = false } = screen;
+  const { columns, listMax, isFull = false } = screen;
   const { lines = [] } = cause.witness.counterexample ?? {};
   // Skip the counterexample of a single request: the "observed" line already shows all of it.
   const isSingleStep = cause.finding.actual !== undefined && lines.length <= SINGLE_STEP_LINES;
   // In full, the table of checks has printed the steps.
-  const hasExample = !isFull && lines.length <= EXAMPLE_LINES_MAX && !isSingleStep;
-  const linesMax = isFull ? Infinity : DETAIL_LINES_MAX;
+  const fits = lines.length <= Math.min(EXAMPLE_LINES_MAX, listMax);
+  const hasExample = !isFull && fits && !isSingleStep;
+  const linesMax = isFull ? Infinity : Math.min(DETAIL_LINES_MAX, listMax);
   return [
     ...headlineLines(cause, index, screen),
     ...detailLines(cause, columns, hasExample ? EXAMPLE_LINES_MAX : 0, linesMax),
@@ -141,23 +148,28 @@ function findingList(causes: readonly RootCause[], screen: Screen): readonly str
   const small = causes.filter((cause) => hasWorse && cause.harm === 'api' && !isRegression(cause));
   const listed = small.length > 1 ? causes.filter((cause) => !small.includes(cause)) : causes;
   const shared = `${small.length} smaller deviations from the documented API`;
+  const explanationLines = (cause: RootCause): readonly string[] =>
+    Object.entries(explanationDetails(cause)).flatMap(([label, text]) =>
+      labelled(`   ${label}`, text, screen.columns),
+    );
+  // If the screen is too small, links are dropped before any finding is.
+  const hasLinks = screen.listMax === LISTED_FINDINGS_MAX;
   return [
     ...listed
-      .slice(0, LISTED_FINDINGS_MAX)
+      .slice(0, screen.listMax)
       .flatMap((cause) => [
         ...headlineLines(cause, causes.indexOf(cause), screen),
-        ...Object.entries(explanationDetails(cause)).flatMap(([label, text]) =>
-          labelled(`   ${label}`, text, screen.columns),
-        ),
+        ...(hasLinks ? explanationLines(cause) : []),
       ]),
-    ...more(listed.length - LISTED_FINDINGS_MAX, 'finding'),
+    ...more(listed.length - screen.listMax, 'finding'),
     ...(small.length > 1 ? labelled('   API', shared, screen.columns) : []),
   ];
 }
 
-/** A single finding leaves room for its details. */
+/** A single finding leaves room for its details, except on the most crowded screen. */
 function findingSections(causes: readonly RootCause[], screen: Screen): (readonly string[])[] {
-  if (screen.isFull !== true && causes.length > 1) return [findingList(causes, screen)];
+  const isList = causes.length > 1 || (causes.length === 1 && screen.listMax === 1);
+  if (screen.isFull !== true && isList) return [findingList(causes, screen)];
   return causes.map((cause, i) => findingLines(cause, i, screen));
 }
 
@@ -176,20 +188,23 @@ function changeLists(
 }
 
 /** Lists why checks were inconclusive, and then the notes. */
-function remarkLines(report: RunReport, { columns, isFull = false }: Screen): readonly string[] {
+function remarkLines(report: RunReport, screen: Screen): readonly string[] {
+  const { columns, listMax, isFull = false } = screen;
   const { properties, workNotes = [] } = report;
   // If nothing was checked, the reasons for the skips are all that explains the result.
   const isAllSkipped = properties.every(({ verdict }) => verdict === 'skipped');
   const label = isAllSkipped ? 'skipped' : 'inconclusive';
   const reasons = reasonsOf(properties, isAllSkipped ? 'skipped' : 'unknown');
-  const itemsMax = isFull ? Infinity : LISTED_ITEMS_MAX;
+  const itemsMax = isFull
+    ? Infinity
+    : Math.ceil((LISTED_ITEMS_MAX * listMax) / LISTED_FINDINGS_MAX);
+  const linesMax = Math.min(DETAIL_LINES_MAX, listMax);
   // Any other note may tell the user about data that the run left in the store.
-  const hasRoom = isFull || properties.every(({ verdict }) => verdict !== 'fail');
+  const hasFailed = properties.some(({ verdict }) => verdict === 'fail');
+  const hasRoom = isFull || (!hasFailed && listMax === LISTED_FINDINGS_MAX);
   const notes = report.notes.filter((note) => hasRoom || !workNotes.includes(note));
   return [
-    ...reasons
-      .slice(0, itemsMax)
-      .flatMap((reason) => labelled(label, reason, columns, DETAIL_LINES_MAX)),
+    ...reasons.slice(0, itemsMax).flatMap((reason) => labelled(label, reason, columns, linesMax)),
     ...more(reasons.length - itemsMax, 'reason'),
     ...[...new Set(noteLines({ ...report, notes }))].map((line) => fitLines(line, columns)),
   ];
@@ -217,14 +232,21 @@ function evidenceLines({ properties, faults }: RunReport): readonly string[] {
 }
 
 export function renderDiagnosis(report: RunReport, options: ScreenOptions): string {
-  const screen = { columns: COLUMNS_DEFAULT, isFull: false, ...options };
-  const { columns, isFull } = screen;
+  const { columns = COLUMNS_DEFAULT, linesMax = Infinity } = options;
   const causes = diagnose(report);
+  for (let listMax = LISTED_FINDINGS_MAX; ; listMax--) {
+    const text = screenText(report, causes, { ...options, columns, listMax });
+    if (listMax === 1 || text.trimEnd().split('\n').length <= linesMax) return text;
+  }
+}
+
+function screenText(report: RunReport, causes: readonly RootCause[], screen: Screen): string {
+  const { columns, isFull = false } = screen;
   const shown = causes.filter(({ known }) => known === undefined || isFull);
   // With a baseline, the question is what changed, and not which release is better.
   const upgrades = report.baseline ? [] : upgradeLines(causes, report.target);
   const skipped = report.properties.filter(({ verdict }) => verdict === 'skipped').length;
-  const works = report.api ? apiOverview(report.api, isFull) : [];
+  const works = report.api && isFull ? apiOverview(report.api) : [];
   const ending = [
     ...[...works, ...upgrades].flatMap((line) => wrap(printable(line), columns)),
     ...(isFull ? scriptLines(shown, screen) : []),

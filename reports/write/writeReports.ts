@@ -8,6 +8,7 @@ import { type StoredResult, parseResultJson } from '../result/resultFile';
 import type { RunReport } from '../result/runReport';
 import { writeAtomically } from '../../src/base/runtime/writeAtomically';
 import { writeBugReports } from './bugReport';
+import { withMovableFolder } from './html/findingDetails';
 import { writeHtml } from './html/html';
 import { writeJson } from './json';
 import { writeJunit } from './junit';
@@ -38,7 +39,7 @@ export function writeReports(
   const storedReport = { ...report, histories };
   writeBugReports(storedReport, root);
   const writers = {
-    'index.html': writeHtml,
+    'index.html': (stored) => withMovableFolder(writeHtml(stored), root),
     'junit.xml': writeJunit,
     'summary.md': writeMarkdown,
     // Written last, so that a directory with a result.json is complete.

@@ -1,5 +1,6 @@
 /** Shared by the commands that test a cluster: seeds, output and exit codes. */
-import { join, relative, resolve, sep } from 'node:path';
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, join, relative, resolve, sep } from 'node:path';
 import {
   causeRecord,
   diagnose,
@@ -15,10 +16,14 @@ import { notifyFlags } from './notify';
 import { exitCodeOf } from '../base/runtime/command/exitCodes';
 import { knownFlags } from './knownOptions';
 import { earlierDefects } from './knownPlans';
+import { sum } from '../base/helpers/lists';
 import { columnsOf } from '../base/helpers/wrap';
 import { jsonFlag, type Flags, type OptionsOf } from './flags';
 import type { Task } from '../base/runtime/command/interrupt';
 import type { FinishedRun } from './runWithReport';
+
+/** A terminal has 24 lines by default, and the shell's prompt needs one. */
+const ENDING_LINES_MAX = 23;
 
 /** The flags of the commands whose result is a stored run. */
 export const runFlags = {
@@ -86,17 +91,32 @@ export function renderText(
   { rows, known }: Pick<RunOptions, 'rows' | 'known'>,
 ): string {
   const colours = process.stdout.isTTY && process.env['NO_COLOR'] === undefined;
-  const screen = { colours, columns: columnsOf(process.stdout), isFull: rows === true };
+  const columns = columnsOf(process.stdout);
+  const screen = { colours, columns, isFull: rows === true };
   const path = shortPath(directory);
-  const next = rows ? [] : nextCommandLines(report, { directory: path, known });
+  const files = { directory: shortPath(asLatest(directory)), known };
+  const next = rows ? [] : nextCommandLines(report, files);
+  const footer = [
+    ...(next.length === 0 ? [] : ['', ...next]),
+    `report: ${join(path, 'index.html')}`,
+  ];
+  // The terminal wraps a long command. A comparison lists its changes too, so it may need more.
+  const footerHeight = sum(footer.map((line) => Math.ceil(line.length / columns) || 1));
+  const linesMax = rows || report.baseline ? Infinity : ENDING_LINES_MAX - footerHeight;
   const text = [
     rows ? `${renderRows(report, screen)}\n` : '',
-    renderDiagnosis(report, screen),
-    next.length === 0 ? '' : `\n${next.join('\n')}\n`,
-    `report: ${join(path, 'index.html')}\n`,
+    renderDiagnosis(report, { ...screen, linesMax }),
+    `${footer.join('\n')}\n`,
   ];
   // Findings hold absolute paths, so that programs can use them from any directory.
   return text.join('').replaceAll(resolve(directory) + sep, () => path + sep);
+}
+
+/** Returns the link `latest` beside a run, unless that leads to another run. */
+function asLatest(directory: string): string {
+  const latest = join(dirname(directory), 'latest');
+  const isLatest = existsSync(latest) && realpathSync(latest) === realpathSync(directory);
+  return isLatest ? latest : directory;
 }
 
 /** Returns a relative path inside the working directory, and an absolute one outside it. */

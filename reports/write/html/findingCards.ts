@@ -26,8 +26,9 @@ const severities: Readonly<Record<Category, 'high' | 'medium' | 'low'>> = {
 /** Renders the title. The id of the upstream issue is not broken at its hyphen. */
 function titleMarkup(cause: RootCause): Markup {
   const title = causeTitle(cause);
-  const issue = `(${cause.upstream?.id})`;
-  const at = cause.upstream === undefined ? -1 : title.lastIndexOf(issue);
+  const match = cause.knownDefect ?? cause.upstream;
+  const issue = `(${match?.id})`;
+  const at = match === undefined ? -1 : title.lastIndexOf(issue);
   if (at < 0) return html`${title}`;
   const [before, after] = [title.slice(0, at), title.slice(at + issue.length)];
   return html`${before}<span class="issue">${issue}</span>${after}`;

@@ -3,7 +3,7 @@ import type { RootCause } from '../../verdict/diagnose';
 import { upstreamDetails } from '../../defects/upstream';
 import { findingDetails } from '../findingText';
 import { pastable } from '../../result/invocation';
-import { html, type Markup, type Content, tag } from './markup';
+import { escapeHtml, html, type Markup, type Content, tag } from './markup';
 
 /** Text with a button that copies it (`page/copy.js`). */
 export function copyable(text: string, description: string): Markup {
@@ -11,6 +11,16 @@ export function copyable(text: string, description: string): Markup {
     <pre>${text}</pre>
     <button data-copy aria-label="copy ${description}">copy</button>
   </div>`;
+}
+
+/**
+ * Replaces the page's own folder in the texts of its copy buttons, because a run may be copied
+ * elsewhere. `page/copy.js` fills in the folder from which the page was opened.
+ */
+export function withMovableFolder(page: string, folder: string): string {
+  return page.replaceAll(/<div class="copyable">\s*<pre>[^<]*/g, (text) =>
+    text.replaceAll(escapeHtml(`${folder}/`), 'THIS_FOLDER/'),
+  );
 }
 
 /** The address comes from a stored result, which must not be able to run a script. */

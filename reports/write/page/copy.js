@@ -12,3 +12,14 @@ globalThis.document.addEventListener('click', async ({ target }) => {
     button.textContent = 'selected';
   }
 });
+
+// A page that a web server delivers cannot know where its reader will put the files.
+if (globalThis.location.protocol === 'file:') {
+  const folder = decodeURIComponent(new URL('.', globalThis.location.href).pathname);
+  const quoted = (path) => (/^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`);
+  for (const text of globalThis.document.querySelectorAll('.copyable pre')) {
+    text.textContent = text.textContent.replaceAll(/'?THIS_FOLDER\/([^\s']*)'?/g, (_, file) =>
+      quoted(folder + file),
+    );
+  }
+}
