@@ -27,7 +27,7 @@ import { printWarning } from './output';
 export const earlierFlag = {
   '--earlier <dir>':
     'folder of earlier runs, whose findings are replayed first and keep their names; it may be new',
-  '--blind': 'derive no generated case from a saved or accepted plan, as benchmarks require',
+  '--blind': 'derive no generated test from an existing plan, as benchmarks require',
 } satisfies Flags;
 
 interface Sources {

@@ -67,7 +67,7 @@ it.each([
 it.each([
   ['verify --only workloads,txn', 'either all workloads'],
   ['verify --quick --only kill,txn', '--quick has only'],
-  ['verify --only kill --seconds 5', 'does not apply to scenarios'],
+  ['verify --only kill --seconds 5', 'does not apply to long tests'],
 ])('%s is rejected, as it would do less than it names', async (line, message) => {
   await expect(run(line)).rejects.toThrow(message);
 });

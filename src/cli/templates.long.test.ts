@@ -183,7 +183,7 @@ describe('a run of single tests', () => {
     baseline.skipped.add('stored-peer-urls');
     expect(await place.crucible(`${BUILDS} --only situations`, target, baseline)).toBe(0);
     expect(place.result().baseline!.onlyOnBaseline).toEqual([
-      'generated cases with quota',
+      'generated tests with quota',
       expect.stringMatching(/^stored-leases .*lacks a flag/),
     ]);
     expect(place.output).toContain('Could run only on the baseline');

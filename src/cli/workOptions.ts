@@ -18,7 +18,7 @@ const MINUTES_MAX = 10;
 export const workFlags = {
   '--run <kinds>': {
     help:
-      `jobs to run in rotation: ${jobKinds.join(', ')}; chaos:kill is one scenario, ` +
+      `jobs to run in rotation: ${jobKinds.join(', ')}; chaos:kill is one long test, ` +
       'mutants:E7 one mutant',
     parse: parseKinds,
     default: ['seeds'],

@@ -32,6 +32,6 @@ export class LeaseLimits {
   doubtAbout({ crash, kind }: Failure): string | undefined {
     const mayFollow =
       !crash && kind.category !== 'outage' && performance.now() > this.firstExpiryMs;
-    return mayFollow ? 'the case took longer than one of its leases lasts' : undefined;
+    return mayFollow ? 'the plan took longer than one of its leases lasts' : undefined;
   }
 }

@@ -260,10 +260,10 @@ export const responseFields: Table = {
         !previous?.remainingBytes ||
         previous.remainingBytes === remainingBytes + BigInt(blob.length),
     ),
-    blob: { by: 'the situations that restore a backup' },
+    blob: { by: 'the short tests that restore a backup' },
     version: { unchecked: 'it is the storage version, which has no fixed value' },
   },
-  downgrade: { version: { unchecked: 'no case asks for a downgrade that is valid' } },
+  downgrade: { version: { unchecked: 'no generated test asks for a downgrade that is valid' } },
   authStatus: {
     enabled: whenCalm(
       "the model's",
@@ -328,6 +328,6 @@ export const innerFields = {
   ) satisfies CheckedElsewhere<api.LeaderKey>,
   DowngradeInfo: {
     enabled: parent,
-    targetVersion: { unchecked: 'no case starts a downgrade' },
+    targetVersion: { unchecked: 'no generated test starts a downgrade' },
   } satisfies CheckedElsewhere<NonNullable<api.StatusResponse['downgradeInfo']>>,
 };

@@ -336,5 +336,5 @@ function undrawnOn({ target, baseline }: Pair<OpenedBuild>): readonly string[] {
     ...Object.values(flags).flat().map(nameOfFlag),
   ];
   const names = [...new Set(namesOf(baseline))].filter((name) => !namesOf(target).includes(name));
-  return names.length === 0 ? [] : [`generated cases with ${listed(names)}`];
+  return names.length === 0 ? [] : [`generated tests with ${listed(names)}`];
 }

@@ -67,7 +67,7 @@ it('the message leads with the regression, its fault, the change and the work', 
     `• regression: ${missed.title}; needs: pause`,
     `• ${lost.title}; seen in explore; the previous build has it too`,
     'Changed since the previous build: added --a',
-    'Ran 70 generated cases.',
+    'Ran 70 generated tests.',
     'To do: keep this change out of production, correct it, and run the job again',
     'To do: read the findings in the report',
   ]);

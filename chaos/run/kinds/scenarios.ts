@@ -83,7 +83,7 @@ export function scenarioTest(scenario: Scenario, series: Series): Test {
       });
       if (!amongOthers) progress.line(`${name}: ${summaryOf(runs)}`);
       const note =
-        'To meet --minutes, the scenarios with a fixed amount of data ran as with --quick.';
+        'To meet --minutes, the long tests with a fixed amount of data ran as with --quick.';
       const rerun = { ...series, scenarios: [scenario], seconds: SHORT_SECONDS, isShort };
       return {
         runs,

@@ -71,7 +71,7 @@ function whyExcluded(
   situation: Situation,
   { build, settings: { profile } }: Session,
 ): string | undefined {
-  if (build.choice.kind === 'endpoints') return 'a situation must start its own cluster';
+  if (build.choice.kind === 'endpoints') return 'a short test must start its own cluster';
   return isInProfile(situation, profile) ? undefined : `it is not in the profile ${profile}`;
 }
 

@@ -297,13 +297,13 @@ function leftOutResult(
   reasonOf: (test: Situation) => string,
   supported: readonly Situation[],
 ): CheckResult {
-  const title = counted(tests.length, 'more situation');
+  const title = counted(tests.length, 'more short test');
   const groups = [...groupBy(tests, reasonOf)];
   const reasons = groups.map(
     ([reason, group]) => `${reason}: ${group.map(({ name }) => name).join(', ')}`,
   );
   const counts = groups.map(([reason, group]) => ({
-    what: counted(group.length, 'situation'),
+    what: counted(group.length, 'short test'),
     reason,
     group,
   }));
@@ -327,8 +327,8 @@ function unprovenNotes(results: readonly CheckResult[]): readonly string[] {
 export function leftOutNotes(leftOut: readonly Situation[]): readonly string[] {
   const short = leftOut.filter((test) => !needsMinutes(test)).map(({ name }) => name);
   const shortNote =
-    `No time for ${counted(short.length, 'situation')}: ${listed(short, NAMES_MAX)}. ` +
-    'A run without --minutes or --situation-seconds includes every short situation.';
+    `No time for ${counted(short.length, 'short test')}: ${listed(short, NAMES_MAX)}. ` +
+    'A run without --minutes or --situation-seconds includes every short test.';
   const longNotes = leftOut.filter(needsMinutes).map(({ name, seconds }) => {
     const minutes = Math.ceil(seconds / 60);
     return `Did not run ${name}, which takes ${minutes} minutes. Use --only ${name}.`;

@@ -36,7 +36,7 @@ describe('an example', () => {
         '- served (count: 3)',
         '+ denied (permissionDenied: permission denied)',
         'also for root',
-        '3 cases in all, of Range',
+        '3 differences in all, of Range',
       ],
     ]);
   });

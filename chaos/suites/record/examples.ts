@@ -86,7 +86,7 @@ function reachOf(confirmed: Group, all: readonly Difference[]): readonly string[
   return [
     ...(settings.length > 0 ? [`also ${listed(settings)}`] : []),
     ...(count > 1 + settings.length
-      ? [`${count} cases in all, of ${listed(subjects, NAMES_MAX)}`]
+      ? [`${count} differences in all, of ${listed(subjects, NAMES_MAX)}`]
       : []),
   ];
 }

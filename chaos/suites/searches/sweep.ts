@@ -114,7 +114,7 @@ export class Sweep {
       earlier: earlierOn(stage, context.earlier),
       otherBuild: otherBuildOf(this.executor, stage, context.earlier),
       fit: (plan) =>
-        plan.cluster.ledger && sweepOf(plan) === options.name ? plan : 'it is of another search',
+        plan.cluster.ledger && sweepOf(plan) === options.name ? plan : 'it belongs to another test',
       findingOf: findingOfDefect,
       choose: (number) => this.choose(number),
       cases: () => this.lanes.some((lane) => !this.isOver(lane)),
@@ -142,7 +142,7 @@ export class Sweep {
     await executor.ledgers.adopt(stage, sweepOptions(options.name, options.clusters[0]!));
     await search.run().catch((error: Error) => {
       if (search.defects.length === 0) throw error;
-      stage.notes.push(`part of the search ended early: ${error.message}`);
+      stage.notes.push(`part of the test ended early: ${error.message}`);
     });
     stage.faults.countUnrecorded(options.faultName, this.faults);
     stage.attempts = this.timeline.toSorted((a, b) => a.time - b.time);

@@ -25,14 +25,14 @@ import { printWarning } from '../output';
 
 const helpSections = [
   nameList(
-    'Scenarios:',
+    'Long tests:',
     scenarios.map(({ name, promise }) => [name, promise]),
   ),
-  paragraph(`Without --minutes, the timed scenarios share ${TIMED_MINUTES} minutes.`),
+  paragraph(`Without --minutes, the timed tests share ${TIMED_MINUTES} minutes.`),
   examples(
-    ['Generated cases on your build of etcd', 'crucible chaos explore etcd:bin/etcd --minutes 10'],
-    ['Two scenarios on the built-in reference store', 'crucible chaos kill lag'],
-    ['One scenario on three members of the etcd on PATH', 'crucible chaos memory --target etcd'],
+    ['Generated tests on your build of etcd', 'crucible chaos explore etcd:bin/etcd --minutes 10'],
+    ['Two long tests on the built-in reference store', 'crucible chaos kill lag'],
+    ['One long test on three members of the etcd on PATH', 'crucible chaos memory --target etcd'],
     ['Crashes at every file system call', 'crucible chaos crashes --target etcd --minutes 3'],
     ['In containers', 'crucible chaos kill --runtime container'],
     ['A nightly job: the second of four shards', 'crucible chaos --all --minutes 30 --shard 2/4'],
@@ -65,20 +65,20 @@ const flags = {
   ...scenarioFlags,
   ...listFlag,
   '--members <n>': {
-    help: 'number of members for the timed scenarios (default: set by each scenario)',
+    help: 'number of members for the timed tests (default: set by each test)',
     parse: parseMemberCount,
   },
   '--search-minutes <time>': {
-    help: 'time that the timed scenarios share; only their failures get the rest of --minutes',
+    help: 'time that the timed tests share; only their failures get the rest of --minutes',
     parse: duration('minutes'),
   },
-  '--all': 'run all scenarios',
-  '--only <names>': 'scenarios to run, as an alternative to the arguments',
+  '--all': 'run all long tests',
+  '--only <names>': 'long tests to run, as an alternative to the arguments',
   '--quick': 'write less data and shorten the waits, but run the same checks',
   // Unlike `--quick`, this leaves the timed scenarios their usual time.
   '--short': {},
   '--plan <file>': {},
-  '--point <name>': 'repeat the attempt that a finding names, until it fails again',
+  '--point <name>': 'repeat the fault that a finding names, until it fails again',
   '--disk <states>': {
     help:
       'what a power failure of crashes and power may leave: the states of ext4 and XFS, all ' +
@@ -87,14 +87,14 @@ const flags = {
     choices: ['journal', 'posix', 'loop'],
   },
   '--strict': 'exit with code 64 if Docker is missing, instead of using processes',
-  '--shard <i/n>': { help: 'run every n-th scenario, starting with the i-th', parse: parseShard },
+  '--shard <i/n>': { help: 'run every n-th test, starting with the i-th', parse: parseShard },
 } as const satisfies Flags;
 
 type ChaosOptions = OptionsOf<typeof flags>;
 
 export function chaosCommand(): Command {
   return recordOptions(newCommand('chaos', flags, helpSections, optionGroups))
-    .argument('[scenarios...]', 'scenario names, and optionally the target')
+    .argument('[tests...]', 'names of long tests, and optionally the target')
     .hook('preAction', (self) => settleTarget(self, self.args.filter(isTarget)))
     .action(chaos);
 }
@@ -141,7 +141,7 @@ export function runChaos(
 function checkPlan(file: string | undefined, selected: readonly Scenario[]): void {
   if (file === undefined) return;
   if (selected.some(({ name }) => name !== EXPLORE))
-    throw new UsageError(`--plan applies only to the scenario ${EXPLORE}`);
+    throw new UsageError(`--plan applies only to the test ${EXPLORE}`);
   try {
     readPlan(file);
   } catch (error) {
@@ -156,7 +156,7 @@ function checkPoint(point: string | undefined, selected: readonly Scenario[]): v
   throw new UsageError(
     others.length === 0 && only?.isPoint
       ? `"${point}" is not a point of ${only.name}; copy one from the report of a finding`
-      : `--point needs exactly one of these scenarios: ${searches.join(', ')}`,
+      : `--point needs exactly one of these tests: ${searches.join(', ')}`,
   );
 }
 
@@ -165,13 +165,13 @@ function selectScenarios(names: readonly string[], all: boolean): readonly Scena
   if (unknown !== undefined) throw unknownScenario(unknown);
   if (all) return scenarios;
   if (names.length > 0) return scenarios.filter(({ name }) => names.includes(name));
-  const message = `name the scenarios to run (${scenarioNames.join(', ')}), or use --all`;
+  const message = `name the tests to run (${scenarioNames.join(', ')}), or use --all`;
   throw new Mistake(message, adding(scenarioNames[0]!), adding('--all'));
 }
 
 function unknownScenario(typed: string): Mistake {
-  if (typed === 'all') return new Mistake('unknown scenario "all"', replacing(typed, '--all'));
-  if (!verifyNames.includes(typed)) return unknownName('scenario', typed, scenarioNames);
+  if (typed === 'all') return new Mistake('unknown test "all"', replacing(typed, '--all'));
+  if (!verifyNames.includes(typed)) return unknownName('test', typed, scenarioNames);
   return new Mistake(`"${typed}" is a test of verify`, (words) => [
     ...withoutOperand(typed)(withoutFlag('--only')(words)).with(0, 'verify'),
     '--only',

@@ -21,8 +21,8 @@ const MUTANTS_DIRECTORY = join(packageDirectory(), 'properties', 'mutants');
 const helpSections = [
   paragraph(
     'A few mutants need several faults within milliseconds, which random seeds rarely produce. ' +
-      'These first run against saved simulator plans (properties/simulator/regressions), and ' +
-      'such kills are counted separately. Harmless changes ("benign") must pass all saved plans. ' +
+      'These first run against the plans in properties/simulator/regressions, and ' +
+      'such kills are counted separately. Harmless changes ("benign") must pass all these plans. ' +
       'A bug that no check catches yet is a "known gap", and does not count as a survivor.',
   ),
   examples(

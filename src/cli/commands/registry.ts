@@ -15,7 +15,7 @@ export interface CommandEntry {
 const summariesByAudience: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Test a store': {
     verify: 'test a store with requests, workloads and faults',
-    chaos: 'run long fault scenarios: kill, partition, lag, memory and more',
+    chaos: 'run long tests with faults: kill, partition, lag, memory and more',
     validate: 'make a conformance table: what works of the etcd API, and what does not',
     check: 'check recorded histories, including those of other tools',
     replay: 'run the plan of a finding again',

@@ -33,7 +33,7 @@ const helpSections = [
     ['A first verdict; needs only Node.js', 'crucible verify --quick'],
     ['Three members of the etcd on PATH, for longer', 'crucible verify etcd --minutes 10'],
     ['In CI: fail only on new findings', 'crucible verify etcd --known known.yaml'],
-    ['One workload and one situation', 'crucible verify etcd --only txn,stored-leases'],
+    ['One workload and one short test', 'crucible verify etcd --only txn,stored-leases'],
     ['Three containers of any etcd-compatible image', 'crucible verify image:registry/etcd:v3.6'],
     [
       'A live cluster: clients and checks, but no faults',
@@ -75,14 +75,14 @@ const flags = {
     conflicts: [...selections, ...amounts],
   },
   '--only <names>': {
-    help: 'parts, workloads, situations or scenarios to run',
+    help: 'the tests to run; --list describes them',
     parse: nameListParser('test', testNames),
   },
-  '--step <names>': { parse: nameListParser('step', quickNames), implies: { quick: true } },
+  '--step <names>': { parse: nameListParser('test', quickNames), implies: { quick: true } },
   '--workload <names>': { parse: nameListParser('workload', allWorkloadNames) },
-  '--situation <names>': { parse: nameListParser('situation', situationNames) },
+  '--situation <names>': { parse: nameListParser('short test', situationNames) },
   '--members <n>': {
-    help: 'number of members for the workloads and the crash sweep (default: 3; sweep: 3 and 1)',
+    help: 'number of members for the workloads (default: 3) and crash-points (default: 3 and 1)',
     parse: parseMemberCount,
   },
   '--clients <n>': { help: 'concurrent clients', parse: positiveInteger, default: 10 },
@@ -91,7 +91,7 @@ const flags = {
     'needs the kubernetes profile',
   '--cases <n>': {
     help:
-      `number of generated cases of ${EXPLORE} ` +
+      `number of generated tests of ${EXPLORE} ` +
       `(default: ${cases}, or none with --request-seconds)`,
     parse: positiveInteger,
   },
@@ -110,7 +110,7 @@ const flags = {
     parse: secondsOrZero,
   },
   '--situation-seconds <time>': {
-    help: 'time for situations; 0 skips them (default: as long as they take)',
+    help: 'time for the short tests; 0 skips them (default: as long as they take)',
     parse: secondsOrZero,
   },
   '--seconds <time>': {
@@ -153,7 +153,7 @@ async function verify(_: unknown, options: VerifyOptions, command: Command): Pro
   const preset = presetOf(options);
   if (preset === 'chaos') {
     const applicable = { ...scenarioFlags, '--only': {}, '--quick': {}, '--members': {} };
-    requireOnly(command, applicable, 'scenarios');
+    requireOnly(command, applicable, 'long tests');
     return runChaos(only, options, chaosInvocationOf(command, only));
   }
   checkNames(only, preset);

@@ -22,7 +22,7 @@ import { type Flags, newCommand, type OptionsOf } from '../flags';
 const helpSections = [
   examples(
     ['Simulated clusters, on all CPUs', 'crucible worker --loop'],
-    ['One scenario after the other', 'crucible worker --loop --run chaos --target etcd'],
+    ['One long test after the other', 'crucible worker --loop --run chaos --target etcd'],
     ['The jobs of "crucible fleet start"', 'crucible worker --redis redis://10.0.0.1:6379'],
   ),
   runExitCodes,

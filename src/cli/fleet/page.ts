@@ -174,7 +174,7 @@ function trendTable(trends: readonly Trend[]): Markup {
     });
     return [scenario, target, groupDigits(runs), failed, ...charts];
   });
-  return table(['scenario', 'target', ...numeric('runs', 'failed'), ...titles], rows);
+  return table(['test', 'target', ...numeric('runs', 'failed'), ...titles], rows);
 }
 
 function workerTable(workers: readonly WorkerState[], now: string): Markup {

@@ -154,7 +154,7 @@ export class Night {
     // After the search, it can take many runs to tell whether a failure repeats a known race.
     const minutes = this.minutesLeft(1);
     const hasVerdict = await this.store({
-      title: 'the search',
+      title: 'the tests with faults',
       log: 'log',
       command: 'chaos',
       operands: ['explore', 'crashes', 'kill', 'partition', 'rolling', 'membership'],

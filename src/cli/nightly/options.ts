@@ -51,7 +51,7 @@ export const nightlyFlags = {
     default: NIGHT_MINUTES_MAX,
   },
   '--search-minutes <time>': {
-    help: `time of the search (default: ${SEARCH_MINUTES_DEFAULT}, or a third of --minutes)`,
+    help: `time for injecting faults (default: ${SEARCH_MINUTES_DEFAULT}, or a third of --minutes)`,
     parse: duration('minutes'),
   },
   '--seed <text>': 'seed of all random choices (default: the time)',

@@ -93,7 +93,7 @@ export function decisionsOf(node: MeasuredNode, options: GoNodeOptions): readonl
   const lines = [`An election takes ${electionMs} ms.`, crashDecision(node, options)];
   if (!reportsRoles) lines.push(GUESSED_LEADER);
   else if (!statesPromises)
-    lines.push('Promises are not checked: no message has a "raft_promise".');
+    lines.push('Votes and acknowledgements are not checked: no message has a "raft_promise".');
   const obstacle = node.checks.failover && failoverObstacle(node, options);
   if (obstacle) lines.push(`Failover is not checked: ${obstacle}.`);
   if (!node.program.canStall) lines.push('No goroutine is stalled: the program has no symbols.');

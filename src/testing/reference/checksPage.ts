@@ -172,8 +172,8 @@ function modelBlocks(): readonly string[] {
 }
 
 const situationBlocks = [
-  '## Situations',
-  '`crucible verify --list` names each [situation](../ci/scenarios.md#situations), and says what ' +
+  '## Short tests',
+  '`crucible verify --list` names each [short test](../ci/scenarios.md), and says what ' +
     'it checks. A default run has all that take less than two minutes.',
 ];
 
@@ -183,8 +183,8 @@ function scenarioBlocks(): readonly string[] {
     `${code(name)} (${Math.round(sum(tests.map(({ seconds }) => seconds)) / 60)})`;
   const fixed = scenarios.filter((one) => !isTimed(one)).map(withMinutes);
   return [
-    '## Scenarios',
-    '`crucible chaos --list` says what each [scenario](../ci/scenarios.md) checks. ' +
+    '## Long tests',
+    '`crucible chaos --list` says what each [long test](../ci/scenarios.md) checks. ' +
       `The timed ones are ${codeList(scenarios.filter(isTimed).map(({ name }) => name))}.`,
     `The others do a fixed amount of work, in about this many minutes: ${fixed.join(', ')}.`,
   ];

@@ -107,7 +107,7 @@ const powerTest: LongTest = {
       return [];
     });
     if (shrunk.length === 0)
-      stage.notes.push(`power: no crash state was shrunk (${reason}); try the crashes scenario`);
+      stage.notes.push(`power: no crash state was shrunk (${reason}); try "chaos crashes"`);
     return [...shrunk, ...results];
   },
 };

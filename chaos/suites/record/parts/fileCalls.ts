@@ -1,5 +1,5 @@
 /**
- * Records the syncs and renames of one member in each activity of the crash sweep, and the files
+ * Records the syncs and renames of one member in each activity of the test of crash points, and the files
  * that the activity leaves, with and without a crash.
  */
 import { readdirSync } from 'node:fs';
@@ -158,7 +158,7 @@ async function recordActivity(
   const reason = unsupportedReason(['fileCalls', 'kill'], target);
   if (reason !== undefined || !isPossible(activity, target, isKubernetes))
     throw new Unsupported(
-      reason ?? 'the target or the profile lacks this activity of the crash sweep',
+      reason ?? 'the target or the profile lacks this activity of the test of crash points',
     );
   await using stage = await Stage.open(target, { name, seed: '', signal });
   try {

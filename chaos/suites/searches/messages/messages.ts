@@ -7,7 +7,8 @@ const POINT_NAME = /^plan:(\d+)$/;
 
 export const messages = peerSweep({
   name: 'messages',
-  promise: 'Raft stays safe when single messages are held, dropped, repeated or end in a kill',
+  promise:
+    'Raft stays safe when single messages are delayed, dropped, repeated or followed by a kill',
   needs: ['messages', 'kill', 'pause', 'leader', 'ownStore'],
   seconds: 8,
   faultName: 'plan of message faults',

@@ -54,7 +54,8 @@ export function generated({
 function verdictWithoutDefect({ doubts, totals, triage }: Search, cases: number): TestVerdict {
   const pending = triage.register.pending[0]?.reason;
   if (pending !== undefined) return unconfirmedVerdict(pending);
-  if (totals.cases < cases) return noVerdict(doubts[0]?.reason ?? 'the cases did not finish');
+  if (totals.cases < cases)
+    return noVerdict(doubts[0]?.reason ?? 'the generated tests did not finish');
   if (totals.compared < totals.answered / 2)
     return noVerdict('the store differs from the model in other ways, so few requests were judged');
   return pass({ requests: totals.compared, denied: totals.denied });
