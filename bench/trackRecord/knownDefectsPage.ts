@@ -149,11 +149,7 @@ function methodBlocks(etcd: Releases, kine: Releases): readonly string[] {
     table(
       ['Releases', 'Runs per release', 'Machine'],
       [
-        methodRow(
-          'etcd',
-          etcd,
-          () => 'One default run, and one of the situations that take minutes',
-        ),
+        methodRow('etcd', etcd, () => 'One default run, and one of the tests that take minutes'),
         methodRow(
           'kine',
           kine,
@@ -177,14 +173,14 @@ export function knownDefectsPage(record: Releases): string {
     'A report links a finding to an upstream issue when the store, version and symptom match.',
     'A defect applies to every later release until its fix is recorded here. A pre-release, such ' +
       'as the 3.8.0-alpha.0 of the main branch, counts as the release that it leads to.',
-    'A check in bold is a saved plan that fails on every build with the defect. If it passes, or ' +
-      'all [stored plans](../ci/what-changed.md#stored-plans) of the defect do, the build lacks ' +
-      'the defect. That run attributes no finding to it, and its entry in `known.yaml` accepts ' +
-      'nothing.',
-    'A default `crucible verify` run includes every short [situation](checks.md#situations) ' +
-      '(fixed test), most of which were written for one of these defects. The defects that ' +
-      'only a scenario finds need `crucible chaos`. The check `generated-cases` belongs to ' +
-      '[`explore`](../ci/explore.md), in which nothing is written for a defect.',
+    'A check in bold replays a plan that fails on every build with the defect. If it passes, or ' +
+      'all [accepted plans](../ci/what-changed.md#accepted-plans) of the defect do, the build ' +
+      'lacks the defect. That run attributes no finding to it, and its entry in `known.yaml` ' +
+      'accepts nothing.',
+    'A default `crucible verify` run includes the [short tests](checks.md#short-tests), most of ' +
+      'which were written for one of these defects. The defects that only a long test finds ' +
+      'need `crucible chaos`. The check `generated-cases` belongs to the ' +
+      '[generated tests](../ci/explore.md).',
     legend,
     '## etcd',
     `The status is current as of etcd ${listed(newestReleases)}.`,

@@ -46,7 +46,7 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'etcd',
-    title: 'Generated cases fail in other ways, such as a panic during a graceful stop',
+    title: 'Generated tests fail in other ways, such as a panic during a graceful stop',
     checks: ['generated-cases'],
     alsoSeenIn: ['3.5.0', '3.7.5'],
   },

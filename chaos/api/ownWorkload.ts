@@ -57,7 +57,7 @@ export interface OwnWorkload<Client extends object = Untyped, State = Untyped> {
    * may throw `Refused`. It can also run after faults.
    */
   readonly readBack?: (client: NoInfer<Client>) => unknown;
-  /** Optionally forgets what the workload knows about the data, after a sweep has removed it. */
+  /** Optionally forgets what the workload knows about the data, after a crash test removed it. */
   readonly reset?: () => void;
   /** Optionally closes a client. */
   readonly close?: (client: NoInfer<Client>) => unknown;

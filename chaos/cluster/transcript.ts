@@ -6,7 +6,7 @@ import { sum } from '../../src/base/helpers/lists';
 import { MIB } from '../../src/base/helpers/sizes';
 import type { Failure, TlsOptions } from '../../src/etcd/client';
 import { rpcOf, type WireTap } from '../../src/etcd/client/wireTap';
-import type { TlsPaths } from './targets/memberSetup';
+import type { TlsPaths } from './targets/certificates';
 
 export type Message = Readonly<Record<string, unknown>>;
 

@@ -42,8 +42,8 @@ export const testNames = [...new Set([...verifyNames, ...scenarioNames])];
 /** The work is the same on every machine, and for every store. `operations` is for a workload. */
 export const usualWork = { seeds: 25, cases: CASES_DEFAULT, sequences: 100, operations: 3_000 };
 /**
- * The fixed requests, which find most crashes, cost more than these drawn ones. A slow plan can take
- * minutes to shrink, so that is left to a replay.
+ * The fixed requests, which find most crashes, cost more than these drawn ones. A slow plan can
+ * take minutes to shrink, so that is left to a replay.
  */
 export const quickWork = { cases: 5, sequences: 15, shrinkSeconds: 15 };
 /** The time that the timed scenarios share if there is no deadline. */

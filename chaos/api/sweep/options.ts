@@ -18,7 +18,7 @@ export interface SweepOptions {
   /** With `posix`, power failures also leave states that ext4 and XFS cannot. Default `journal`. */
   readonly disk?: DiskModel;
   /**
-   * Sweeps a `recovery` or a `first-start` instead of `work`, which then runs after each start.
+   * Crashes a `recovery` or a `first-start` instead of `work`, which then runs after each start.
    *
    * Before each `first-start`, all members lose their data.
    */
@@ -35,7 +35,7 @@ export interface SweepOptions {
   readonly limitMs?: number;
   /** How many failures to collect; after each, the store starts again without data. Default 1. */
   readonly failuresMax?: number;
-  /** Path of a file that records the passed visits, so that the next run continues the sweep. */
+  /** Path of a file that records the passed visits, so that the next run continues from there. */
   readonly resume?: string;
   /** Injects only these faults, in order, as the message of a failure names them. */
   readonly only?: readonly string[];
@@ -50,7 +50,7 @@ export interface SweepResult {
   readonly remaining: number;
   /** The faults whose point did not come again. Nothing is known about those. */
   readonly missed: readonly { readonly point: string; readonly fault: CallFault }[];
-  /** What the sweep has not tested. */
+  /** What was not tested. */
   readonly warnings: readonly string[];
 }
 

@@ -5,6 +5,13 @@
 import { generateKeyPairSync, randomBytes, sign, type KeyObject } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 
+/** Paths of the PEM files as a member sees them. All members share one certificate. */
+export interface TlsPaths {
+  readonly caFile: string;
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
 /** PEM-encoded certificates and keys. */
 export interface RunCertificates {
   /** The CA that clients and members trust. */

@@ -4,14 +4,8 @@ import { inspect } from 'node:util';
 
 import { noteCredentials } from '../../../src/base/runtime/secrets';
 import type { Address, NamedPorts } from './addresses';
+import type { TlsPaths } from './certificates';
 import { TargetError, TestMistake } from './target';
-
-/** Paths of the PEM files as a member sees them. All members share one certificate. */
-export interface TlsPaths {
-  readonly caFile: string;
-  readonly certFile: string;
-  readonly keyFile: string;
-}
 
 /** The inputs for a member's command line and files. None of them changes across restarts. */
 export interface MemberSetup {

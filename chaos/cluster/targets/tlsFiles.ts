@@ -3,8 +3,13 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import type { TlsOptions } from '../../../src/etcd/client';
-import { makeCertificates, type CertificateAuthority, type RunCertificates } from './certificates';
-import { flagsOf, type TlsPaths } from './memberSetup';
+import {
+  makeCertificates,
+  type CertificateAuthority,
+  type RunCertificates,
+  type TlsPaths,
+} from './certificates';
+import { flagsOf } from './memberSetup';
 
 export interface ClusterTlsFiles {
   /** The CA that clients trust, and their certificate if members require one. */

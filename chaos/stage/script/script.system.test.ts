@@ -225,10 +225,8 @@ describe('a script for etcd', () => {
     const target = { kind: 'cluster', file: join(directory, 'tls.yaml') } as const;
     writeFileSync(target.file, JSON.stringify(fields));
     const script = await scriptOfWatch(target);
-    expect(script).toMatchObject({
-      client: tool,
-      variables: expect.arrayContaining(['CLIENT_KEY']),
-    });
+    expect(script).toMatchObject({ client: tool });
+    expect(script).toHaveProperty('variables', expect.arrayContaining(['CLIENT_KEY']));
     expect(JSON.stringify(script)).not.toContain(client!.key.split('\n')[1]);
     expect(await outcomeOf(script)).toBe('reproduced');
     // The control serves no TLS.

@@ -245,7 +245,7 @@ describe('the rule for writes that are conditional on a mod revision', () => {
     [
       'without a failure branch',
       2,
-      { [name]: expect.stringContaining('first changed at revision 3') },
+      { [name]: expect.stringContaining('first changed at revision 3') as unknown },
     ],
     ['with the current object', 1, {}],
   ])('checks a conflict %s at revision %i as Kubernetes reads it', (form, rev, expected) => {

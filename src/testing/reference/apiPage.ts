@@ -99,7 +99,7 @@ function chaosBlocks(): readonly string[] {
     memberTable('Field', membersOf(file, 'OwnWorkload')),
     '`storageWorkload()` takes these options.',
     optionTable(membersOf(file, 'StorageOptions')),
-    '### Crash sweeps',
+    '### Crash tests',
     '`cluster.sweepCrashPoints()` takes these options.',
     optionTable(membersOf(file, 'SweepOptions')),
     'It returns an object with these fields.',

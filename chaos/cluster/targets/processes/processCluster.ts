@@ -208,12 +208,8 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       if (own.index === 0 && !isHelper)
         transcript.startup = { isOneByOne: options.oneByOne === true, init: fromFile?.initProgram };
       const { environment = {} } = fromFile ?? options;
-      const texts = [
-        ...(fromFile?.argv ?? argv),
-        ...contents.values(),
-        ...Object.values(environment),
-      ];
-      if (usesSocks(own, texts)) transcript.endAt('a SOCKS proxy');
+      const texts = [fromFile?.argv ?? argv, [...contents.values()], Object.values(environment)];
+      if (usesSocks(own, texts.flat())) transcript.endAt('a SOCKS proxy');
       unit = new MemberProcess({
         ...(fromFile ?? { command, argv }),
         files: contents,

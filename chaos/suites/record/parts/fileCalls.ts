@@ -1,6 +1,6 @@
 /**
- * Records the syncs and renames of one member in each activity of the test of crash points, and the files
- * that the activity leaves, with and without a crash.
+ * Records the syncs and renames of one member in each activity of the test of crash points, and
+ * the files that the activity leaves, with and without a crash.
  */
 import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
