@@ -51,7 +51,7 @@ it('the Jest examples in the manual pass', async () => {
   const chaosPage = readPage('docs/write-tests/chaos.md');
   const examples = [
     ...codeBlocks(chaosPage, 'js').slice(0, 3),
-    codeBlocks(readPage('README.md'), 'js')[1]!,
+    codeBlocks(readPage('README.md'), 'ts')[1]!,
     codeBlocks(readPage('docs/write-tests/histories.md'), 'ts')[1]!,
   ];
   for (const [i, example] of examples.entries())

@@ -46,6 +46,7 @@ test.each([
 test("the README's test prints the failure that it shows", () => {
   const page = readFileSync(join(ROOT, 'README.md'), 'utf8');
   const shown = codeBlocks(page, 'text').find((text) => text.startsWith('not linearizable'))!;
+  const example = codeBlocks(page, 'ts')[0]!.replace("import { test } from '@jest/globals';", '');
   const unwrapped = (text: string): string => text.replaceAll(/\s+/g, ' ');
-  expect(unwrapped(outputOf(codeBlocks(page, 'js')[0]!))).toContain(unwrapped(shown));
+  expect(unwrapped(outputOf(example))).toContain(unwrapped(shown));
 });

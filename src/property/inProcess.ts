@@ -56,9 +56,12 @@ export type Configured<Settings> = unknown extends Settings
   ? unknown
   : { readonly settings: Settings };
 
+/** This gives the parameters of an object literal's methods a type, so they need no annotation. */
+type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
+
 export type Start<Store, Settings = unknown> = (
   environment: Environment & Configured<Settings>,
-) => Store | Promise<Store>;
+) => Store | Promise<Store> | (Store & Methods);
 
 export function startInProcess<Store>(
   start: Start<Store, object>,
