@@ -55,7 +55,8 @@ function tally(results: readonly ApiResult[]): string {
       ? []
       : `${count(result)} ${result === 'differs' ? 'different from etcd' : label}`,
   );
-  return [`${count('works')} of ${counted(results.length, 'row')} work`, ...others].join(', ');
+  const rows = results.length === 1 ? '1 row works' : `${results.length} rows work`;
+  return [`${count('works')} of ${rows}`, ...others].join(', ');
 }
 
 function storeOf({ target, version }: ApiTable): string {

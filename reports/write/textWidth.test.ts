@@ -49,5 +49,5 @@ it('the table of API calls is wrapped, and ends with its summary', () => {
   const findings = [{ ...row, result: 'wrong', answer: 'other' }] as const;
   const text = apiText({ target: 'kine', version: '', profile: 'etcd', findings, incidents: [] });
   expect(tooWide(text)).toEqual([]);
-  expect(text).toMatch(/\nkine: 0 of 1 row work, 1 wrong\n$/);
+  expect(text).toMatch(/\nkine: 0 of 1 row works, 1 wrong\n$/);
 });

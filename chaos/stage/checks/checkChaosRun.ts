@@ -72,6 +72,8 @@ export function checkChaosRun(
   const faultsPossible = options.faults.some(
     (fault) => missingCapabilities(fault, target).length === 0,
   );
+  // A conformance table with flaws has already reported what the store rejects.
+  const needsEveryForm = options.workload.vocabulary === 'kubernetes' && !observed.flaws?.length;
   const rejectionResult = checkRejections(operations);
   const outageResults = [
     checkAvailable(finalPhase, healLimitMs, faults),
@@ -87,7 +89,7 @@ export function checkChaosRun(
     ...checkData(options, name, observed, racing),
     ...markOutageSymptoms(outageResults, isExplainedByCrashes(finalPhase.finalStates, exits)),
     ...(observed.members === undefined ? [] : [observed.members]),
-    checkExercised({ operations, faults, racing, faultsPossible }),
+    checkExercised({ operations, faults, racing, faultsPossible, needsEveryForm }),
   ];
 }
 

@@ -385,6 +385,16 @@ describe('the check that a run exercised the store', () => {
     expect(checkExercised({ operations: successes, faults: 0, racing: 0 }).verdict).toBe('ok');
   });
 
+  it('is inconclusive if the store rejects one form of a type, and every form is needed', () => {
+    const rejected = operation({ f: 'write', outcome: 'fail', error: 'invalidArgument: no' });
+    const run = { operations: [...successes, rejected], faults: 1, racing: 1 };
+    expect(checkExercised(run).verdict).toBe('ok');
+    expect(checkExercised({ ...run, needsEveryForm: true })).toMatchObject({
+      verdict: 'unknown',
+      reason: 'the store rejected a write of the workload (invalidArgument: no)',
+    });
+  });
+
   it('is inconclusive if one operation type never succeeded or none ran during a fault', () => {
     const withFailedCas = [...successes, operation({ f: 'cas', outcome: 'fail' })];
     expect(checkExercised({ operations: withFailedCas, faults: 1, racing: 1 })).toMatchObject({

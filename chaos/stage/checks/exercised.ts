@@ -28,6 +28,8 @@ export interface ExercisedInput {
   readonly faultsPossible?: boolean;
   /** Number of operations that overlapped a fault. */
   readonly racing: number;
+  /** Whether the store must take every request as valid, whatever its type. Default false. */
+  readonly needsEveryForm?: boolean;
 }
 
 export function checkExercised(input: ExercisedInput): CheckResult {
@@ -42,6 +44,9 @@ export function checkExercised(input: ExercisedInput): CheckResult {
   const neverSucceeded = types.filter((f) => !succeeded.has(f));
   const errorOf = new Map(neverSucceeded.map((f) => [f, unimplementedError(operations, f)]));
   const reasons = neverSucceeded.filter((f) => !errorOf.get(f)).map((f) => `no ${f} succeeded`);
+  const invalid = operations.find(({ error = '' }) => rejectsForm(error));
+  if (invalid && input.needsEveryForm)
+    reasons.push(`the store rejected a ${invalid.f} of the workload (${invalid.error})`);
   if (operations.length === 0) reasons.push('no operation was performed');
   if (faultsPossible && faults === 0) reasons.push('no fault was injected');
   if (faults > 0 && racing === 0) reasons.push('no operation raced with a fault');
@@ -52,6 +57,12 @@ export function checkExercised(input: ExercisedInput): CheckResult {
   }
   if (reasons.length === 0) return passed(check, evidence);
   return inconclusive(check, evidence, reasons.join('; '));
+}
+
+/** etcd also uses this code for a login that a restart has outdated. */
+function rejectsForm(error: string): boolean {
+  const { reason = 'unsupported' } = reasonIn(error);
+  return error.startsWith('invalidArgument') && reason === 'unsupported';
 }
 
 /** Returns the `unimplemented` error for operation type `f`, if no such operation succeeded. */
