@@ -116,9 +116,11 @@ export class ClientPort {
     const destroy = (): void => {
       socket.destroy();
     };
+    // A listener that stayed would keep `onData`, and all that it has buffered, until the close.
     const stopReading = (): void => {
       this.pendingSockets.delete(socket);
       socket
+        .off('close', stopReading)
         .off('readable', onReadable)
         .off('end', destroy)
         .off('error', destroy)
@@ -130,8 +132,8 @@ export class ClientPort {
       .on('readable', onReadable)
       .on('end', destroy)
       .on('error', destroy)
-      .on('timeout', destroy);
-    socket.once('close', () => this.pendingSockets.delete(socket));
+      .on('timeout', destroy)
+      .on('close', stopReading);
     return stopReading;
   }
 }

@@ -1,5 +1,8 @@
+import { once } from 'node:events';
 import { connect, constants } from 'node:http2';
+import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
+import { collectGarbage } from '../../../base/runtime/collectGarbage';
 import { startGrpcServer } from './grpcServer';
 import { Http2Opening } from './http2Opening';
 import { SoloBackend } from './testing/soloBackend';
@@ -126,6 +129,24 @@ describe('Http2Opening, which rewrites the :authority of the first request', () 
         feedAll([preface, settings, acknowledgement, ...blocks]);
       }),
     );
+  });
+
+  it('is freed with its frames while its connection stays open', async () => {
+    const feed = jest.spyOn(Http2Opening.prototype, 'feed');
+    const server = await startGrpcServer(new SoloBackend(), { host: '127.0.0.1', port: 0 });
+    const session = connect(`http://127.0.0.1:${server.port}`);
+    try {
+      await once(session.request({ ':path': '/' }).resume(), 'response');
+      const opening = new WeakRef(feed.mock.contexts[0]!);
+      feed.mockRestore();
+      // A new weak reference keeps its target until the current job has ended.
+      await setImmediate();
+      collectGarbage();
+      expect(opening.deref()).toBeUndefined();
+    } finally {
+      session.destroy();
+      await server.close();
+    }
   });
 
   it('accepts a URL as the authority, as sent by etcdctl 3.4', async () => {
