@@ -153,7 +153,7 @@ describeWithEtcd('no output of a run holds a secret', () => {
     ['command: db\nenvironment: { A: [Zq7Wv3-Xk9Jm5] }\n', []],
     ['command: db\n', ['--env', '1A=Zq7Wv3-Xk9Jm5']],
     ['command: db\n', ['--evn', 'A=Zq7Wv3-Xk9Jm5']],
-    ['command: db\n', ['--etcd-flags', '--discovery-password=Zq7Wv3-Xk9Jm5']],
+    ['command: db\n', ['--etcd-flags', '--auth-token=jwt,priv-key=Zq7Wv3-Xk9Jm5']],
   ])('in the usage error for %j with %j', async (content, options) => {
     write('bad.yaml', content);
     const { status, outputs } = await outputsOf(['--target', 'cluster:bad.yaml', ...options], {});

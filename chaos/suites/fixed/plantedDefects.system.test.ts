@@ -135,6 +135,20 @@ beyondSample(it)(
   LIMIT_MS,
 );
 
+it(
+  'a test that needs a full store is skipped if a cluster file cannot set the quota',
+  async () => {
+    const situation = situations.find(({ name }) => name === 'nested-writes-without-space')!;
+    const { judgement } = await runSituation(situation, 1, {
+      makeCluster: (place, options) => makeTarget(withDatabase([]), place, options),
+      directory: newDirectory(),
+      seed: 'test',
+    });
+    expect(judgement.verdict).toBe('skipped');
+  },
+  LIMIT_MS,
+);
+
 if (runsAll) {
   check.each(Object.entries(releasedBugs))(
     '%s fails on a release of etcd',

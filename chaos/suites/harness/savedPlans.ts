@@ -305,7 +305,9 @@ async function runOn(
     ...(saved.symptoms && { lastPhase: 'checks', ignores: ['wrong-versions'] }),
   });
   const takesFlags = target.flagChoices?.().helpTexts.length !== 0;
-  if (result.shortfall && !result.failure && limits.hasSmallQuota && !takesFlags)
+  // A store that is not full rightly accepts the writes that the plan expects it to reject.
+  const mayHaveRoom = !result.failure || result.failure.kind.category === 'api';
+  if (result.shortfall && mayHaveRoom && limits.hasSmallQuota && !takesFlags)
     throw new Unsupported(`a test cannot set the quota of this store, and ${result.shortfall}`);
   const outage =
     result.failure?.crash && (await unlessAborted(observeOutage(execution, signal), signal));
