@@ -71,7 +71,8 @@ describe('generated plans', () => {
   it('use every feature and every RPC', () => {
     const steps = drawn.flatMap((plan) => plan.steps);
     const snapshots = steps.some((step) => 'bySnapshot' in step) ? ['snapshot'] : [];
-    expect(new Set([...drawn.flatMap(featuresOf), ...snapshots])).toEqual(new Set(featureNames));
+    const names = featureNames.filter((name) => features[name].isForKubernetes !== 'only');
+    expect(new Set([...drawn.flatMap(featuresOf), ...snapshots])).toEqual(new Set(names));
     const called = steps.flatMap((step) => (step.f === 'call' ? step.rpc : []));
     expect(new Set(called)).toEqual(new Set(Object.keys(rpcs)));
   });
@@ -128,7 +129,8 @@ describe('generated plans', () => {
   it('for Kubernetes have only the requests of an API server', () => {
     const names = featureNames.filter((name) => features[name].isForKubernetes);
     const steps = sample(scopeOf(names, { isKubernetes: true }), 30).flatMap((plan) => plan.steps);
-    const requests = steps.filter(isRequest);
+    // A claim becomes a transaction when it is sent; `shapes.process.test.ts` checks that one.
+    const requests = steps.filter(isRequest).filter(({ f }) => f !== 'claimCompaction');
     expect(
       requests.filter((step) => !isSentByKubernetes(step.f, 'value' in step && step.value)),
     ).toEqual([]);

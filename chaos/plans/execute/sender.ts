@@ -216,7 +216,10 @@ export class Sender {
           : call(ElectionService.campaign, message);
       }
       case 'call':
-        return unread(rpcs[request.rpc]!.send(client, request.request, options), namespace);
+        return (
+          this.leftOutGrant(request) ??
+          unread(rpcs[request.rpc]!.send(client, request.request, options), namespace)
+        );
       case 'access':
         return this.changeAccess(request, call);
       case 'login':
@@ -262,6 +265,13 @@ export class Sender {
         return mapOutcome(outcome, (output) => comparable(request, output));
       }
     }
+  }
+
+  /** The checks read back the lease of a raw grant, so they would find a flaw of leases again. */
+  private leftOutGrant({ rpc, request }: StepOf<'call'>): Failure | undefined {
+    if (rpc !== 'leaseGrant') return undefined;
+    const ttlSeconds = Number((request as { TTL?: bigint }).TTL ?? 0);
+    return this.client.leftOut({ f: rpc, value: { ttlSeconds } });
   }
 
   /** Lets the store choose the id, as Kubernetes does. A live cluster needs those of the run. */

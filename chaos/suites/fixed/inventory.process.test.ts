@@ -60,8 +60,10 @@ const commonSkips = ['lists-while-the-database-disconnects', 'promoted-members-a
 
 const inventories: Record<Store, Inventory> = {
   reference: {
-    skippedFeatures: ['gateway'],
-    flags: ['--backend=memory', '--snapshot-catchup-entries=1'],
+    skippedFeatures: ['claims', 'gateway'],
+    flags: words(`
+      --backend=memory --snapshot-catchup-entries=1 --watch-progress-notify-interval=100ms
+    `),
     // These need etcd's gRPC proxy or its tools for disaster recovery.
     skippedTests: words(`
       forced-cluster-from-a-learner forced-cluster-from-the-log forced-cluster-from-the-snapshot
@@ -70,7 +72,7 @@ const inventories: Record<Store, Inventory> = {
     `),
   },
   etcd: {
-    skippedFeatures: [],
+    skippedFeatures: ['claims'],
     flags: words(`
       --auth-token-ttl=1 --auth-token=jwt,sign-method=HS256,priv-key={secretFile}
       --backend-batch-interval=10ms --backend-batch-interval=10s --backend-batch-limit=1

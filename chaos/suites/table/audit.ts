@@ -159,9 +159,10 @@ export class Audit {
       this.isKubernetes ? asKubernetesReads(request, output) : output,
     ) as [EtcdOutput, EtcdOutput];
     const fields = differencesIn(request, wanted, got).map((one) => one.replace('wrong-', ''));
-    const isCurrentRead = 'kvs' in actual && !('revision' in request.value);
-    if (hasWritten ? revision <= latest : isCurrentRead && revision < latest)
-      fields.push('revision');
+    const { revision: least = latest, countOnly } = request.value as RangeInput;
+    // Kubernetes reads only the count of such a range.
+    const isRead = 'kvs' in actual && !(this.isKubernetes && countOnly);
+    if (hasWritten ? revision <= latest : isRead && revision < least) fields.push('revision');
     this.report(request, fields, [got, wanted]);
     this.hasDiverged = fields.includes('succeeded') && hasComparison(request);
   }

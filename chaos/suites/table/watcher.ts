@@ -142,8 +142,10 @@ export class Watcher implements Disposable {
     const { audit } = this.ctx;
     const isComplete = (watch: SeenWatch): boolean => {
       const expected = audit.eventsFor(watch);
-      const { length } = watch.events;
-      return length >= expected.length || watch.events.at(-1)?.kv.mod === expected.at(-1)!.kv.mod;
+      const last = expected.at(-1)?.kv.mod;
+      const countIn = (events: readonly OracleEvent[]): number =>
+        events.filter(({ kv }) => kv.mod === last).length;
+      return watch.events.length >= expected.length || countIn(watch.events) >= countIn(expected);
     };
     const watches = [...this.watches.values()];
     await this.until('the events of all writes', () => watches.every(isComplete));

@@ -25,6 +25,7 @@ const flags = {
   'data-dir': data,
   'listen-client-urls': `http://127.0.0.1:${innerPort}`,
   'listen-peer-urls': 'http://127.0.0.1:0',
+  'watch-progress-notify-interval': '1s',
 };
 
 process.argv = [

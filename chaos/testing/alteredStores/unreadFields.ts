@@ -31,7 +31,7 @@ function objectOf({ key, value, modRevision, version }: KeyValue): KeyValue {
 
 function rangeOf(response: RangeResponse, request: RangeRequest): Partial<RangeResponse> {
   return {
-    header: headerOf(response, request.revision === 0n && !request.countOnly),
+    header: headerOf(response, !request.countOnly),
     kvs: response.kvs.map(objectOf),
     more: false,
     count: request.rangeEnd.length > 0 ? response.count : 0n,

@@ -99,7 +99,7 @@ function listsOf(command: Command): Pick<ApiCommand, 'models' | 'scenarios'> {
       ? undefined
       : [...block.matchAll(/^ {2}(\S+)/gm)].map(([, name]) => name!);
   };
-  const [models, scenarios] = [names('Models'), names('Scenarios')];
+  const [models, scenarios] = [names('Models'), names('Long tests')];
   return { ...(models && { models }), ...(scenarios && { scenarios }) };
 }
 

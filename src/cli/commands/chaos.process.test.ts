@@ -32,7 +32,7 @@ it.each([
   ['chaos kill --point writes:kill', 'crashes, messages, corruption'],
   ['chaos crashes --point plan:1', 'is not a point of crashes'],
   ['verify --only kill --members 1 --target cluster:etcd', 'says "members: 3"'],
-  ['verify --only kill --clients 3', '--clients does not apply to scenarios'],
+  ['verify --only kill --clients 3', '--clients does not apply to long tests'],
   [`replay ${CLUSTER_PLAN} --log`, '--log does not apply to the plan of a cluster'],
   [`replay ${CLUSTER_PLAN} etcd:./missing`, './missing'],
   ['replay missing.json', 'missing.json: no such file'],

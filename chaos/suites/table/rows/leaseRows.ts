@@ -54,6 +54,8 @@ export async function expiresInTime(
 export async function grantsFullTtl(ctx: RowContext): Promise<void> {
   for (const asked of [LONG_SECONDS / 2, LONG_SECONDS]) {
     const { ttlSeconds } = await ctx.grant(asked);
+    // Kubernetes does not read this field, so a store may leave it out.
+    if (ttlSeconds === 0 && ctx.isKubernetes) return;
     const how = `grants ${ttlSeconds} s instead of ${asked} s`;
     assertThat(ttlSeconds > 0, how);
     if (ttlSeconds < asked) ctx.differs(how, 'Kubernetes');

@@ -98,6 +98,7 @@ export const watchRows: RowDefinitions = {
     run: watching(async (ctx, watcher) => {
       await watcher.create();
       await ctx.send(op.txn({ success: ['a', 'b'].map((name) => op.put(ctx.key + name, '1')) }));
+      await ctx.write('c=1');
     }),
   },
   'fragments of a large revision': {

@@ -5,7 +5,7 @@ import {
   type WatchCreateRequest,
   type WatchRequest,
 } from '../../../../src/api';
-import type { Alteration } from '../../../testing/alteredStores/front';
+import { combined, type Alteration } from '../../../testing/alteredStores/front';
 import { generatedStores, visiting } from '../../../testing/alteredStores/generatedStores';
 import type { Row } from '../profiles';
 
@@ -89,7 +89,7 @@ const plants: Readonly<Record<string, string | Alteration>> = {
   'no changes from before the watch': earlyStart(),
   'from a past revision': IGNORES_START,
   'one response for all changes of a revision': 'Watch.Watch shortens WatchResponse.events',
-  'progress on request': 'Watch.Watch ignores WatchRequest.progress_request',
+  'progress on request': onlyPeriodicProgress(),
   'a put event has the revisions, version and lease of its key': 'Watch.Watch drops Event.kv.lease',
   'a delete event has the revision of the deletion': 'Watch.Watch freezes Event.kv.mod_revision',
   'the header of an event has at least its revision':
@@ -228,6 +228,23 @@ const plants: Readonly<Record<string, string | Alteration>> = {
   'the status has a version whose watch progress Kubernetes trusts':
     'Maintenance.Status drops StatusResponse.version',
 };
+
+/** Ignores progress requests, and turns the bench's interval of 1 s into the usual one of 5 s. */
+function onlyPeriodicProgress(): Alteration {
+  const ignoring = generatedStores.find(
+    ({ id }) => id === 'Watch.Watch ignores WatchRequest.progress_request',
+  )!;
+  let count = 0;
+  const slow: Alteration = (rpc) => ({
+    onResponse: (message) => {
+      const response = message as unknown as WatchResponse;
+      if (rpc !== 'watch' || response.created || response.events.length > 0) return;
+      // The previous revision makes the notification useless for the row.
+      if (++count % 5 > 0) response.header!.revision -= 1n;
+    },
+  });
+  return combined([ignoring.create(), slow]);
+}
 
 function losesOldPreviousValues(): Alteration {
   let compacted = 0n;
