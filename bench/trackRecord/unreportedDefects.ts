@@ -53,9 +53,18 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   {
     store: 'kine',
     title: 'Acknowledged writes are lost in a power failure, because SQLite does not sync them',
-    checks: ['crash-points'],
-    alsoSeenIn: ['0.17.8'],
-    alsoSeenOn: ['SQLite'],
+    checks: ['data-after-a-power-failure', 'crash-points'],
+  },
+  {
+    store: 'kine',
+    title:
+      'The updates and deletions of Kubernetes 1.38 are rejected, and streamed pages are wrong',
+    checks: ['behaviours'],
+  },
+  {
+    store: 'kine',
+    title: 'Generated tests fail in other ways; for example, a valid compaction is rejected',
+    checks: ['generated-cases'],
   },
   {
     store: 'kine',
@@ -91,12 +100,13 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
     store: 'kine',
     title: 'A response carries an outdated revision, or the revision of an unrelated write',
     checks: ['kubernetes-revisions'],
-    alsoSeenIn: ['0.16.4'],
+    alsoSeenIn: ['0.16.4', '0.18.0'],
   },
   {
     store: 'kine',
     title: 'A watch started from the revision of a list skips, repeats or reorders changes',
     checks: ['kubernetes-list-watch'],
+    alsoSeenIn: ['0.17.8'],
   },
   {
     store: 'kine',
