@@ -51,7 +51,7 @@ describeWithEtcd('a companion process that the members depend on', () => {
     await crashCompanion(cluster);
     const logTail = expect.stringContaining('etcd') as string;
     expect(cluster.unexpectedExits()).toEqual([
-      { member: 'etcd', isCompanion: true, exitCode: null, signal: 'SIGKILL', logTail },
+      { member: 'etcd', isCompanion: true, exitCode: null, signal: 'SIGKILL', logTail, panic: {} },
     ]);
     expect(cluster.log('etcd')).toMatch(/etcd\.log$/);
     expect(stage.scriptProperties()).toMatchObject([{ id: 'alive', verdict: 'fail' }]);

@@ -185,6 +185,7 @@ const timeRows: RowDefinitions = {
     source: 'Lease.LeaseTimeToLive',
     tests: ['leaseTimeToLive', 'Lease.LeaseTimeToLive'],
     run: async (ctx) => {
+      ctx.use('leaseTimeToLive');
       for (const name of ['a', 'b']) {
         const { lease, ttlSeconds } = await ctx.grant();
         await ctx.write(`${name}=1 c=1 d=1`, { lease });

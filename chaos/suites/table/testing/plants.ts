@@ -94,7 +94,11 @@ const plants: Readonly<Record<string, string | Alteration>> = {
   'a delete event has the revision of the deletion': 'Watch.Watch freezes Event.kv.mod_revision',
   'the header of an event has at least its revision':
     'Watch.Watch freezes WatchResponse.header.revision',
-  'replayed events are the same as live ones': 'Watch.Replay drops Event.kv.version',
+  'a revoked lease has a delete event for each key': changing(
+    'Watch.Watch WatchCreateRequest.filters',
+    () => [1],
+  ),
+  'replayed events are the same as live ones': 'Watch.Replay drops Event.kv.value',
   'replayed events have their previous values': 'Watch.Replay drops Event.prev_kv',
   'replayed events are filtered by key and type': 'Watch.Replay ignores WatchCreateRequest.filters',
   'a duplicate id is rejected': 'Lease.LeaseGrant does nothing',
