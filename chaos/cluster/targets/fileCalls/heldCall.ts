@@ -45,6 +45,17 @@ export function descriptorPath(call: HeldCall, letter = 'f'): string {
   return `/proc/${call.thread}/fd/${argumentOf(call, letter)}`;
 }
 
+/** Once an exiting thread has released its memory, only root may read its files in /proc. */
+export function isDeniedByExit({ code, path }: NodeJS.ErrnoException): boolean {
+  const folder = /^\/proc\/\d+\//.exec(String(path))?.[0];
+  if (code !== 'EACCES' || folder === undefined) return false;
+  try {
+    return !readFileSync(`${folder}status`, 'latin1').includes('VmSize:');
+  } catch {
+    return true;
+  }
+}
+
 /** The result is valid until the next read. */
 function readProc({ thread }: HeldCall, file: string, position: number, length: number): Buffer {
   const descriptor = openSync(`/proc/${thread}/${file}`, 'r');

@@ -21,7 +21,14 @@ import type {
   UnsyncedLog,
 } from '../../../../src/base/disk/crashState';
 import { MachineLimit } from '../target';
-import { argumentOf, descriptorPath, inodesInRange, writeOf, type HeldCall } from './heldCall';
+import {
+  argumentOf,
+  descriptorPath,
+  inodesInRange,
+  isDeniedByExit,
+  writeOf,
+  type HeldCall,
+} from './heldCall';
 import { OpenInodes, pagesOf, pathOf, type OpenInode } from './inodes';
 import { explainsDirectory, inodeNumberAt, undo } from './undo';
 
@@ -159,7 +166,8 @@ export class UndoLog implements UnsyncedLog {
     } catch (error) {
       const { code, message } = error as NodeJS.ErrnoException;
       // The thread was killed, or the call is about to fail in the same way.
-      if (!['ENOENT', 'ESRCH', 'ENOTDIR', 'ENAMETOOLONG'].includes(code ?? ''))
+      const isExpected = ['ENOENT', 'ESRCH', 'ENOTDIR', 'ENAMETOOLONG'].includes(code ?? '');
+      if (!isExpected && !isDeniedByExit(error as NodeJS.ErrnoException))
         this.giveUp(`the store's files cannot be followed (${message})`);
       return undefined;
     }
