@@ -1,11 +1,12 @@
 /** Tests whole tables of stores with gaps: each gap fails one row, and hides no further defect. */
-import { sampled } from '../../../properties/setup/sample';
+import { beyondSample, sampled } from '../../../properties/setup/sample';
 import { WatchResponse, type TxnResponse, type WatchRequest } from '../../../src/api';
 import { isFailedRow } from '../../../reports/result/apiRows';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { combined, type Alteration } from '../../testing/alteredStores/front';
 import { generatedStores } from '../../testing/alteredStores/generatedStores';
 import { alteredStore } from '../../testing/alteredStores/rowBench';
+import { rowIds } from './rowIds';
 import { validate } from './validate';
 
 jest.setTimeout(600_000);
@@ -46,7 +47,8 @@ const noResponseForMissingKey: Alteration = (rpc) => ({
 
 async function tableOf(profile: ProfileName, gaps: readonly Alteration[], only?: string[]) {
   await using cluster = await alteredStore(combined(gaps));
-  const { findings } = await validate({ cluster, profile, only });
+  const ids = only?.map((title) => rowIds[title] ?? title);
+  const { findings } = await validate({ cluster, profile, only: ids });
   const failed = findings.filter((row) => isFailedRow(row, profile)).map(({ title }) => title);
   return { failed, rows: new Map(findings.map((row) => [row.title, row])) };
 }
@@ -87,6 +89,23 @@ it.each<[string, Alteration, string]>([
   ],
 ])('a store with %s fails for Kubernetes', async (_, gap, title) => {
   expect((await tableOf('kubernetes', [gap], [title])).failed).toEqual([title]);
+});
+
+it('a branch without its response fails the etcd profile too', async () => {
+  const title = 'else: the failure branch reads the current value';
+  expect((await tableOf('etcd', [noResponseForMissingKey], [title])).failed).toEqual([title]);
+});
+
+beyondSample(it)('a store that rejects current reads as compacted fails', async () => {
+  let hasCompacted = false;
+  const nowIsCompacted: Alteration = (rpc) => ({
+    onRequest: (request) => {
+      hasCompacted ||= rpc === 'compact';
+      if (rpc === 'range' && hasCompacted && request['revision'] === 0n) request['revision'] = 1n;
+    },
+  });
+  const { failed } = await tableOf('etcd', [nowIsCompacted]);
+  expect(failed).toContain('compact: drops old revisions, keeps current values');
 });
 
 sampled(1).each([

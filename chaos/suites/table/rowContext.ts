@@ -293,7 +293,13 @@ export class RowContext {
   }
 
   async read(init: Parameters<EtcdClient['range']>[0]): Promise<readonly EtcdKeyValue[]> {
-    return (await this.served(this.client.range(init, this.options))).value.kvs;
+    const pending = this.client.range(init, this.options);
+    const outcome = await pending;
+    // After the row's own compaction, this is lost data, and not a lack of support.
+    const isCurrent = !init.revision && this.used.has('compact');
+    if (isCurrent && outcome.type !== 'ok' && outcome.reason === 'compacted')
+      throw new Error('after a compaction, a read of the newest revision is rejected as compacted');
+    return (await this.served(pending)).value.kvs;
   }
 
   /** Formats key-value pairs as `a=1 b=2`, without the row's prefix. */

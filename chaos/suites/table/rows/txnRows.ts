@@ -7,6 +7,11 @@ import { keyFields, type RowDefinition, type RowDefinitions } from '../rowDefini
 const txn = (...success: readonly TxnOperation[]) => op.txn({ success });
 const create = (key: string, ...failure: readonly TxnOperation[]): TxnOperation =>
   op.txn({ compare: [op.compare(key, 'mod', 0)], success: [op.put(key, '1')], failure });
+const deletionOfMissing = op.txn({
+  compare: [op.compare('b', 'mod', 2)],
+  success: [op.delete('b')],
+  failure: [op.range('b')],
+});
 const valueIs = (key: string, value: string): Compare => op.compare(key, 'value', value);
 
 /** Guards a write with each list of comparisons. Only `b` was written once, as revision 4. */
@@ -85,7 +90,7 @@ export const txnRows: RowDefinitions = {
   'else: the failure branch reads the current value': {
     source: 'TxnRequest.failure',
     tests: ['failure branch'],
-    run: againstModel('a=x', create('a', op.range('a'))),
+    run: againstModel('a=x', create('a', op.range('a')), deletionOfMissing),
   },
   'else: the failure branch makes all its writes': {
     source: 'TxnRequest.failure',
