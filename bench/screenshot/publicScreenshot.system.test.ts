@@ -1,5 +1,11 @@
 import { chromiumPath, launchBrowser, pixelsOf } from '../../reports/write/page/testing';
-import { failure, passingRun, requestFailure, runWith } from '../../reports/write/html/testing';
+import {
+  failure,
+  passingRun,
+  requestFailure,
+  runWith,
+  watchFailure,
+} from '../../reports/write/html/testing';
 import { palettePng } from './palettePng';
 import { publicScreenshot } from './publicScreenshot';
 
@@ -12,9 +18,8 @@ const unreported = failure(
 const crash = { ...unreported, finding: { ...unreported.finding!, title: 'Crash in secret()' } };
 
 describe("the README's screenshot", () => {
-  it('needs a first finding that may be published', async () => {
+  it('needs a finding', async () => {
     await expect(publicScreenshot(passingRun())).rejects.toThrow('no findings');
-    await expect(publicScreenshot(runWith(crash))).rejects.toThrow('possible vulnerability');
   });
 
   if (chromiumPath === undefined) {
@@ -27,6 +32,12 @@ describe("the README's screenshot", () => {
     const { text } = await publicScreenshot({ ...runWith(requestFailure, crash), command });
     expect(text).toMatch(/^etcd 3.4.23: 2 findings.*possible vulnerability.*offending step/s);
     expect(text).not.toMatch(/secret|home/);
+  });
+
+  it('ends after the list if the first finding is a possible vulnerability', async () => {
+    const { text } = await publicScreenshot(runWith(crash, watchFailure));
+    expect(text).toContain('details withheld');
+    expect(text).not.toMatch(/secret|offending step/);
   });
 
   it('is rejected if it would show a local path', async () => {

@@ -32,9 +32,6 @@ export interface Screenshot {
 function withoutVulnerabilityTitles(report: RunReport): RunReport {
   const causes = diagnose(report);
   if (causes[0] === undefined) throw new Error('the run has no findings to show');
-  if (causes[0].vulnerability !== undefined) {
-    throw new Error('the first finding is a possible vulnerability, which must not be published');
-  }
   const withheld = causes.filter((one) => one.vulnerability);
   const properties = report.properties.map((result) => {
     // Each crash keeps a row, so that the findings have the same numbers as in the terminal.
@@ -51,7 +48,8 @@ function withoutVulnerabilityTitles(report: RunReport): RunReport {
 }
 
 /**
- * Shows the headline, the list of findings, and the first finding down to its counterexample.
+ * Shows the headline, the list of findings, and the first finding down to its counterexample,
+ * unless that is a possible vulnerability.
  * @throws Error if the picture would be too large, or show something that must not be published.
  */
 export async function publicScreenshot(report: RunReport): Promise<Screenshot> {
@@ -67,9 +65,11 @@ export async function publicScreenshot(report: RunReport): Promise<Screenshot> {
       deviceScaleFactor: SCALE,
       colorScheme: 'light',
     });
-    const last = page.locator('#trace-1').or(page.locator('#finding-1 > details > summary')).last();
-    const box = (await last.boundingBox())!;
-    const shown = page.locator('header, #findings > section, #finding-1');
+    const isPublic = diagnose(report)[0]!.vulnerability === undefined;
+    const list = page.locator('#findings > section');
+    const first = page.locator('#trace-1').or(page.locator('#finding-1 > details > summary'));
+    const box = (await (isPublic ? first : list).last().boundingBox())!;
+    const shown = page.locator(`header, #findings > section${isPublic ? ', #finding-1' : ''}`);
     const [text = ''] = (await shown.allInnerTexts()).join('\n').split(/^failed check$/m);
     const [path] = LOCAL_PATH.exec(text) ?? [];
     if (path !== undefined) throw new Error(`the picture would show the local path ${path}`);
