@@ -12,9 +12,7 @@ import {
   type ResponseHeader,
 } from '../../../src/api';
 import {
-  denials,
   FROM_KEY,
-  isUnsupported,
   toBuffer,
   toText,
   type EtcdClient,
@@ -37,7 +35,7 @@ import { claimCompaction } from './compactionClaim';
 import { LeaseLimits } from './leaseLimits';
 import { nameOfGrant, type Call } from './expected';
 import type { Failure as Deviation } from './failure';
-import type { Reply } from './reply';
+import { replyOf, type Reply } from './reply';
 
 type Pending = Promise<RequestOutcome<object>>;
 
@@ -440,19 +438,4 @@ function comparable({ f }: EtcdRequest, output: OutputOf): object {
 
 function needsLogin({ reason }: Failure): boolean {
   return reason === 'staleToken' || reason === 'noUser';
-}
-
-function replyOf(failure: Failure): Reply<never> {
-  const { type, code, error, reason } = failure;
-  if (reason === 'noSpace') return { type: 'full', error };
-  if (reason === 'tooManyRequests' || reason === 'isLearner' || reason === 'blocked')
-    return { type: 'void', error };
-  if (isUnsupported(failure)) return { type: 'void', error, isUnsupported: true };
-  // Our own client drops a response that is too large for it.
-  if (type === 'info' && code === 'resourceExhausted')
-    return { type: 'lost', error, isUnsupported: true };
-  if (!hasResponse(failure)) return { type: type === 'fail' ? 'void' : 'lost', error };
-  const isDenial = denials.has(reason) || reason === 'staleToken';
-  const isCertain = type === 'fail' || isDenial || code === 'dataLoss';
-  return { type: 'rejected', error, code, isDenial, isCertain };
 }

@@ -9,7 +9,7 @@ const denial = (pid: unknown) =>
   Object.assign(new Error('denied'), { code: 'EACCES', path: `/proc/${String(pid)}/fd/3` });
 
 if (process.platform === 'linux') {
-  it('a denied file in /proc is expected of a process that has exited, and of no other', async () => {
+  it('a denied file in /proc is expected only of a process that has exited', async () => {
     // The child ends only after its parent has become `sleep`, which never reaps it.
     const child = 'until grep -q sleep /proc/$$/comm; do :; done';
     const parent = spawn('sh', ['-c', `(${child}) & echo $!; exec sleep 600`]);

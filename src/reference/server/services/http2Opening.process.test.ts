@@ -137,7 +137,7 @@ describe('Http2Opening, which rewrites the :authority of the first request', () 
     const session = connect(`http://127.0.0.1:${server.port}`);
     try {
       await once(session.request({ ':path': '/' }).resume(), 'response');
-      const opening = new WeakRef(feed.mock.contexts[0]!);
+      const opening = new WeakRef(feed.mock.contexts[0]);
       feed.mockRestore();
       // A new weak reference keeps its target until the current job has ended.
       await setImmediate();
