@@ -128,6 +128,17 @@ describe('a run of single tests', () => {
     expect(place.result().baseline!.findings).toMatchObject([{ outcome: 'regression' }]);
   });
 
+  it('reruns the request of a wrong row on both builds, if known.yaml names others', async () => {
+    using place = new Workplace();
+    const [old, row] = [named('missed events'), named('row of an option')];
+    await place.crucible(
+      'verify etcd --only kv --known known.yaml --update-known',
+      buildWith([old, 1]),
+    );
+    const line = `${BUILDS} --only api,requests --known known.yaml --minutes 10`;
+    expect(await place.crucible(line, buildWith([row, 1]), buildWith([row, 1]))).toBe(0);
+  });
+
   it('announces a panic only until it is accepted', async () => {
     using place = new Workplace();
     const line = 'verify etcd --only explore --cases 20 --seed 1 --known known.yaml';

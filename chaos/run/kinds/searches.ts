@@ -80,8 +80,13 @@ function leadsIn({ settings, isAccepted }: Session, rows: Outcomes): Map<string,
   );
 }
 
-/** A rerun has no table of its own, and starts from the `givenRows` of the first run. */
-export function requestsTest(wanted: Amount, givenRows?: Outcomes): Test {
+interface TableResults {
+  readonly rows: Outcomes;
+  readonly leads: Map<string, Sequence>;
+}
+
+/** A rerun has no table and no known.yaml, so it is `given` what the first run made of them. */
+export function requestsTest(wanted: Amount, given?: TableResults): Test {
   // In a comparison, each failure costs runs on both builds, so a count may never be reached.
   const amountIn = ({ other, deadlineSeconds }: Session): Amount =>
     other && deadlineSeconds !== undefined && 'count' in wanted
@@ -96,13 +101,14 @@ export function requestsTest(wanted: Amount, givenRows?: Outcomes): Test {
       return { seconds, after: session.jobs.get(SIMULATION) };
     },
     run: async (session, { signal, report, turn }, announce) => {
-      const rows = givenRows ?? rowsIn(session);
-      const again = (): Test => requestsTest(wanted, rows);
+      const rows = given?.rows ?? rowsIn(session);
+      const leads = given?.leads ?? leadsIn(session, rows);
+      const again = (): Test => requestsTest(wanted, { rows, leads });
       const checks = await session.build
         .requests({
           ...session.settings,
           amount: amountIn(session),
-          leads: leadsIn(session, rows),
+          leads,
           flaws: flawsIn(session, rows),
           turn,
           signal,
