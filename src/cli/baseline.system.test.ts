@@ -123,8 +123,9 @@ describeWithEtcd('a comparison with a baseline', () => {
       expect(run).toMatchObject({
         status: 1,
         outcomes: [],
-        changes: [{ title: expect.stringContaining('duplicate key') as string }],
+        changes: [{ title: 'Txn fails with another error in a plan' }],
       });
+      expect(JSON.stringify(run.changes)).toContain('duplicate key');
     },
     600_000,
   );
@@ -140,7 +141,7 @@ describeWithEtcd('a comparison with a baseline', () => {
       );
       const roomy = etcdWith('roomy', '--max-txn-ops=200');
       const { changes } = chaos(`--plan login.json --target ${roomy} --baseline ${good}`);
-      expect(changes).toMatchObject([{ title: expect.stringContaining('as u1') as string }]);
+      expect(changes.map((one) => JSON.stringify(one))).toEqual([expect.stringContaining('as u1')]);
     },
     600_000,
   );

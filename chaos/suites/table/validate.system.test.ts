@@ -105,7 +105,10 @@ beyondSample(it.concurrent)('validate distinguishes a timeout from a rejection',
     hashKv: () => Promise.reject(Object.assign(new Error(), { code: status.UNAVAILABLE, details })),
   });
   const cluster = stubCluster(store.urls[0]!);
-  const only = ['compact: a compacted revision is rejected', 'a hash of all keys at a revision'];
+  const only = [
+    'compact: the past below is refused, what is current stays',
+    'a hash of all keys at a revision',
+  ];
   const { findings } = await validate({ cluster, only }).finally(() => store.close());
   const resultsOf = (pattern: RegExp) => findings.filter(({ title }) => pattern.test(title));
   const unanswered = { result: 'noResponse', answer: 'other', how: 'no response (timed out)' };
