@@ -44,9 +44,8 @@ export function checkExercised(input: ExercisedInput): CheckResult {
   const neverSucceeded = types.filter((f) => !succeeded.has(f));
   const errorOf = new Map(neverSucceeded.map((f) => [f, unimplementedError(operations, f)]));
   const reasons = neverSucceeded.filter((f) => !errorOf.get(f)).map((f) => `no ${f} succeeded`);
-  const invalid = operations.find(({ error = '' }) => rejectsForm(error));
-  if (invalid && input.needsEveryForm)
-    reasons.push(`the store rejected a ${invalid.f} of the workload (${invalid.error})`);
+  const invalid = input.needsEveryForm && operations.find(({ error = '' }) => rejectsForm(error));
+  if (invalid) reasons.push(`the store rejected a ${invalid.f} of the workload (${invalid.error})`);
   if (operations.length === 0) reasons.push('no operation was performed');
   if (faultsPossible && faults === 0) reasons.push('no fault was injected');
   if (faults > 0 && racing === 0) reasons.push('no operation raced with a fault');

@@ -99,7 +99,7 @@ export function certificateVariables({ certChain, privateKey }: RecordedTls = {}
   return { CLIENT_CERT: String(certChain), CLIENT_KEY: String(privateKey) };
 }
 
-/** No script holds a key. It makes those of the run anew, and reads the user's from variables. */
+/** A script holds no TLS key. It generates its own, or reads the user's from variables. */
 export function tlsLines(tls: RecordedTls, variables: Variables): string[] {
   const inputs = Object.entries(certificateVariables(tls)).map(
     ([name, text]) => `"${variables.input(name, text)}"`,
