@@ -158,7 +158,7 @@ export class Driver {
       prepare: (snapshot, done) => this.installer.prepare(snapshot, done),
       transfer: this.hooks.transfer,
       deliver: step,
-      discard: (snapshot) => this.installer.discard(snapshot),
+      discard: (snapshot) => this.installer.discard(snapshot, this.taker.needsFile(snapshot)),
       core: this.node,
       failed,
     });

@@ -155,6 +155,17 @@ export class SnapshotStore {
     this.finished = retained;
   }
 
+  /** Removes one finished snapshot, if it exists; open readers are unaffected. */
+  remove(metadata: SnapshotMetadata): void {
+    const removedName = fileName(metadata);
+    try {
+      this.removeWhere((name) => name === removedName);
+    } catch (error) {
+      throw StorageError.from(`removing the snapshot at ${metadata.index}`, error);
+    }
+    this.finished = this.finished.filter((other) => fileName(other) !== removedName);
+  }
+
   /** Closes all writers. A partly received snapshot stays on disk and can be resumed. */
   close(): void {
     this.receiving?.writer.suspend();

@@ -64,10 +64,19 @@ export class SnapshotInstaller {
     this.pruneFiles(index);
   }
 
-  /** Discards a snapshot that the core did not need, because the log caught up meanwhile. */
-  discard({ index }: SnapshotMetadata): void {
-    if (this.current?.snapshot.index === index) this.drop();
-    this.pruneFiles(index);
+  /**
+   * Discards a snapshot that the core did not install, because the log caught up meanwhile or its
+   * sender no longer leads. Only that file is removed, as the log still depends on an older one.
+   * `isOwn` says that the member took the same snapshot itself, and therefore needs the file.
+   */
+  discard(snapshot: SnapshotMetadata, isOwn = false): void {
+    if (this.current?.snapshot.index === snapshot.index) this.drop();
+    if (isOwn) return;
+    try {
+      this.snapshots.remove(snapshot);
+    } catch (error) {
+      this.failed(error);
+    }
   }
 
   stop(): void {

@@ -93,6 +93,12 @@ export class SnapshotTaker {
     this.retain(0, this.lastSentIndex);
   }
 
+  /** Whether this member is writing that snapshot, or would restart from its file. */
+  needsFile({ index }: SnapshotMetadata): boolean {
+    if (index === this.writingIndex) return true;
+    return this.machine.durability === undefined && index === this.log.snapshot()?.index;
+  }
+
   private retain(count: number, index: Index): void {
     try {
       this.store.retain(count, index);
