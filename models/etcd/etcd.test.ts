@@ -112,3 +112,31 @@ describe('two indeterminate writes that fit one watched revision', () => {
     expect(verdictWith([onlyFirst, onlyFirst], value)).toBe('fail');
   });
 });
+
+it('a transaction reads the keys that existed at a past revision, not the present ones', () => {
+  const pastRange = op.txn({ success: [op.range('a', { end: 'z', revision: 2 })] });
+  const requests = [op.put('a', '1'), op.delete('a'), op.put('b', '2'), pastRange];
+  expect(verdict(requests)).toBe('ok');
+  const noKeys = { succeeded: true, results: [{ kvs: [], count: 0, more: false }] };
+  expect(verdict(requests, noKeys)).toBe('fail');
+});
+
+it.each([
+  [true, 'ok'],
+  [false, 'fail'],
+])(
+  'a read of a compacted revision with serializable: %s is judged %s',
+  (serializable, expected) => {
+    const kvs = [{ key: 'a', value: '1', mod: 2, create: 2, version: 1 }];
+    const steps = [
+      { f: 'put', key: 'a', input: { value: '1' }, output: {}, rev: 2 },
+      { f: 'put', key: 'a', input: { value: '2' }, output: {}, rev: 3 },
+      { f: 'compact', key: undefined, input: { revision: 3 }, output: {}, rev: 3 },
+      { f: 'range', key: 'a', input: { revision: 2, serializable }, output: { kvs }, rev: 3 },
+    ];
+    const operations = steps.map((step, id): Operation => {
+      return { ...step, id, process: 0, call: 2 * id, return: 2 * id + 1, outcome: 'ok' };
+    });
+    expect(checkLinearizable({ meta: {}, operations, faults: [] }, etcd()).verdict).toBe(expected);
+  },
+);

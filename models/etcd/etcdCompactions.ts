@@ -15,9 +15,13 @@ import type { Partition } from '../checker/decider';
 import { highestBefore } from '../lookups';
 import { isSerializable } from './etcdReplica';
 
-/** Returns the oldest past revision that the operation read; Infinity if it read none. */
-function oldestRevisionRead({ f, outcome, input, output }: Operation): number {
-  if (outcome !== 'ok') return Infinity;
+/**
+ * Returns the oldest past revision that the operation read; Infinity if it read none. A
+ * serializable read does not count, because its member may not have applied the compaction yet.
+ */
+function oldestRevisionRead(operation: Operation): number {
+  const { f, outcome, input, output } = operation;
+  if (outcome !== 'ok' || isSerializable(operation)) return Infinity;
   if (f === 'range') return readRevisionOf(input as RangeInput | null | undefined);
   if (f !== 'txn') return Infinity;
   const { success, failure } = input as TxnInput;

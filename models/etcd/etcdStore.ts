@@ -132,7 +132,9 @@ export function storeAt(state: EtcdState, revision: number): EtcdState | undefin
     if (kv !== undefined) keys.set(key, [{ mod: kv.mod, kv }]);
     else if (versions[0]!.mod <= revision) keys.set(key, []);
   }
-  return { ...state, revision, keys };
+  // The index lists the keys that exist now, so it does not apply to the past.
+  const { existing: _, ...unindexed } = state;
+  return { ...unindexed, revision, keys };
 }
 
 /** Returns a request's expected response and changes. `at`: revision of a serializable read. */
