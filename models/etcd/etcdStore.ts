@@ -37,7 +37,7 @@ export interface EtcdState {
   readonly compacted: number;
   readonly keys: ReadonlyMap<string, readonly Version[]>;
   /** Optional sorted index of the existing keys. Without it, ranges scan all keys. */
-  readonly existing?: SortedKeys;
+  readonly existing?: SortedKeys | undefined;
   /** Known initial contents of a store that was not empty when the history began. */
   readonly past?: EtcdInitialContents;
 }
@@ -133,8 +133,7 @@ export function storeAt(state: EtcdState, revision: number): EtcdState | undefin
     else if (versions[0]!.mod <= revision) keys.set(key, []);
   }
   // The index lists the keys that exist now, so it does not apply to the past.
-  const { existing: _, ...unindexed } = state;
-  return { ...unindexed, revision, keys };
+  return { ...state, revision, keys, existing: undefined };
 }
 
 /** Returns a request's expected response and changes. `at`: revision of a serializable read. */
