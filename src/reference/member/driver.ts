@@ -15,10 +15,12 @@ import type { PeerMessage, Transport } from '../transport/transport';
 import { ApplyLane } from './applyLane';
 import { coreLog } from './coreLog';
 import { Defragmenter, type DefragmentDone } from './snapshots/defragmenter';
-import type { DriverHooks, DriverLoad, DriverParts, DriverStatus } from './driverParts';
+import { loadOf, type DriverLoad } from './driverLoad';
+import type { DriverHooks, DriverParts, DriverStatus } from './driverParts';
 import { coreOptions, resolveDriverOptions, type ResolvedDriverOptions } from './driverOptions';
 import { LeaderTransfers } from './membership/leaderTransfers';
 import { Leases } from './leases/leases';
+import { unappliedRevocations } from './leases/unappliedRevocations';
 import { MembershipChanges, type MembershipOutcome } from './membership/membershipChanges';
 import { MembershipNotifier } from './membership/membershipNotifier';
 import { proposalErrorOf } from './proposalError';
@@ -45,7 +47,7 @@ export class Driver {
   private readonly runtime: Runtime;
   private readonly transport: Transport;
   private readonly hooks: DriverHooks;
-  private readonly proposals: Proposals;
+  readonly proposals: Proposals;
   readonly reads: ReadBarriers;
   private readonly membership: MembershipChanges;
   private readonly notifier: MembershipNotifier;
@@ -99,6 +101,8 @@ export class Driver {
       machine,
       runtime,
       propose: (command, term, done) => this.propose(command, done, term),
+      flushProposals: () => this.flushProposals(),
+      unappliedRevocations: () => unappliedRevocations(this.node, machine.appliedIndex),
       readBarrier: (done) => this.readBarrier(done),
       send: (message) => transport.send(message.to, message),
     });
@@ -260,19 +264,8 @@ export class Driver {
   }
 
   load(): DriverLoad {
-    const { node, proposals, options } = this;
-    const { count, bytes } = proposals.waiting;
-    const { waitingBytesMax, maxUncommittedBytes, maxApplyingBytes } = options;
-    const chunkBytes = this.sender.active * options.snapshotChunkBytes;
-    return {
-      proposalsPending: count,
-      proposalsFailed: proposals.failed,
-      // Use the maximum, not the sum: on the leader, waiting proposals are also uncommitted.
-      inflightBytes: Math.max(bytes, node.uncommittedBytes) + node.applyingBytes + chunkBytes,
-      inflightBytesMax:
-        Math.max(waitingBytesMax, maxUncommittedBytes) + maxApplyingBytes + chunkBytes,
-      isInstalling: this.receiver.isInstalling,
-    };
+    const { node, proposals, sender, receiver } = this;
+    return loadOf({ node, proposals, sender, receiver }, this.options);
   }
 
   /** Whether a snapshot transfer to a follower is currently delaying log compaction. */
@@ -351,10 +344,14 @@ export class Driver {
     return node.hasReady || proposals.hasBatch || reads.canFlush || persistLane.isDue;
   }
 
-  private readonly drain = (): void => {
+  private flushProposals(): void {
     const { role, term } = this.node;
     const leadingTerm = role === 'leader' ? term : undefined;
     this.proposals.flush(leadingTerm, this.proposeBatch);
+  }
+
+  private readonly drain = (): void => {
+    this.flushProposals();
     this.reads.flush(this.requestReadIndex);
     while (this.node.hasReady && !this.stopped) this.handle(this.node.ready());
     this.persistLane.run();

@@ -56,13 +56,3 @@ export interface DriverStatus {
   readonly stateBytes: number;
   readonly failed: boolean;
 }
-
-/** The work in progress in a member, and its limits. */
-export interface DriverLoad {
-  readonly proposalsPending: number;
-  readonly proposalsFailed: number;
-  /** Bytes of requests waiting for the log and of entries being applied. */
-  readonly inflightBytes: number;
-  readonly inflightBytesMax: number;
-  readonly isInstalling: boolean;
-}

@@ -1,5 +1,5 @@
 /** The read-only view of a node's state. RaftNode in node.ts adds the methods that change it. */
-import type { ConfState, Index, NodeId, ProgressStatus, Role, Term } from './types';
+import type { ConfState, Entry, Index, NodeId, ProgressStatus, Role, Term } from './types';
 import { isLeaseValid } from './reads';
 import type { RaftCoreState } from './state';
 
@@ -47,6 +47,11 @@ export class NodeStatus {
   /** Term of the entry at `index`; undefined outside the log. */
   termAt(index: Index): Term | undefined {
     return this.raft.log.term(index);
+  }
+
+  /** Returns at least one entry from `index` on, and up to `bytesMax`; undefined if compacted. */
+  entriesFrom(index: Index, bytesMax: number): readonly Entry[] | undefined {
+    return this.raft.log.slice(index, this.lastIndex + 1, bytesMax);
   }
 
   /** The active membership configuration. */

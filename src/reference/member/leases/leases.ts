@@ -44,6 +44,9 @@ export interface LeaseContext {
   readonly runtime: Runtime;
   /** Proposes a command only if this member is the leader in `term`; never forwards it. */
   propose(command: Command, term: Term, done: (outcome: CommandOutcome) => void): void;
+  /** Appends the waiting proposals to the log at once, instead of at the end of the turn. */
+  flushProposals(): void;
+  unappliedRevocations(): ReadonlySet<LeaseId>;
   readBarrier(done: (outcome: BarrierOutcome) => void): void;
   send(message: LeaseRequest | LeaseResponse): void;
 }
@@ -218,14 +221,25 @@ export class Leases {
     this.lastTickMs = nowMs;
   }
 
+  /**
+   * A revocation names only an id. If it followed an earlier one in the log, it could end a lease
+   * that was granted with that id in between. So it is left out if the log already has one, and
+   * is appended before any other proposal can come between that check and the append.
+   */
   private revokeExpired(nowMs: number): void {
     const term = this.trackingTerm;
-    for (const id of this.lessor.expired(nowMs, REVOCATIONS_MAX - this.pendingRevokes)) {
+    const expired = this.lessor.expired(nowMs, REVOCATIONS_MAX - this.pendingRevokes);
+    if (expired.length === 0) return;
+    this.member.flushProposals();
+    const beingRevoked = this.member.unappliedRevocations();
+    for (const id of expired) {
+      if (beingRevoked.has(id)) continue;
       this.pendingRevokes++;
       this.member.propose({ kind: 'leaseRevoke', id }, term, () => {
         if (term === this.trackingTerm) this.pendingRevokes--;
       });
     }
+    this.member.flushProposals();
   }
 
   private writeCheckpoint(nowMs: number): void {

@@ -1,4 +1,4 @@
-/** Tests that a member can restart, on either backend, after snapshots that Raft did not install. */
+/** Tests that a member restarts on either backend after snapshots that Raft did not install. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

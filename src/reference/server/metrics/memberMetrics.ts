@@ -11,7 +11,7 @@ import { status as Status } from '@grpc/grpc-js';
 import { capitalized } from '../../../base/helpers/words';
 import type { WatchHub, StateMachine } from '../../kv';
 import type { Driver } from '../../member/driver';
-import type { DriverLoad } from '../../member/driverParts';
+import type { DriverLoad } from '../../member/driverLoad';
 import type { LogStore } from '../../storage/logStore';
 import type { TcpTransport, PeerTraffic } from '../../transport/tcpTransport';
 import type { MemberStateStore } from '../assembly/memberState';

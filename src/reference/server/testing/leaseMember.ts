@@ -45,6 +45,8 @@ export class LeaseMember {
       machine: this.machine,
       runtime: this.runtime,
       propose: (command, term, done) => this.proposed.push({ command, term, done }),
+      flushProposals: () => undefined,
+      unappliedRevocations: () => new Set(),
       readBarrier: (done) => this.barriers.push(done),
       send: (message) => this.sent.push(message),
     });
