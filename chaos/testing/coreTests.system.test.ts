@@ -37,14 +37,31 @@ async function failureOn(DEFECT: string, ...argv: readonly string[]): Promise<st
   return output;
 }
 
-test('linearizability.property.ts detects stale reads and shrinks the failing case', async () => {
-  const defectScript = join(ROOT, 'properties', 'testing', 'plantStaleReads.ts');
+async function propertyFailureOn(DEFECT: string, variables = {}): Promise<string> {
+  const defectScript = join(ROOT, 'properties', 'testing', 'plantInSimulator.ts');
   const argv = ['properties/linearizability.property.ts', `--setupFilesAfterEnv=${defectScript}`];
-  const { code, output } = await runJest(argv, { PROPERTY_SEED: '', PROPERTY_RUNS: '' });
-  expect(output).toContain('is not linearizable for the model etcd');
-  expect(code).toBe(1);
+  const defaults = { PROPERTY_SEED: '', PROPERTY_RUNS: '', PROPERTY_CASE: '' };
+  const { code, output } = await runJest(argv, { ...defaults, ...variables, DEFECT });
+  expect({ code, output }).toMatchObject({ code: 1 });
+  return output;
+}
+
+test('linearizability.property.ts detects, shrinks and replays stale reads', async () => {
+  const output = await propertyFailureOn('staleReads');
+  expect(output).toMatch(/FAIL {2}linearizability [^]* cannot be linearized/);
   expect(output.match(/^ +\d+ client /gm)!.length).toBeLessThanOrEqual(4);
   expect(output.match(/^ +\d+ fault /gm)?.length ?? 0).toBeLessThanOrEqual(2);
+  const command = /To reproduce: PROPERTY_SEED=(\d+) PROPERTY_CASE=(\d+) npm test.*/.exec(output)!;
+  const [line, PROPERTY_SEED, PROPERTY_CASE] = command;
+  expect(await propertyFailureOn('staleReads', { PROPERTY_SEED, PROPERTY_CASE })).toContain(line);
+});
+
+test.each([
+  ['onlyFirstComparisonCounts', /FAIL {2}sequentialModel [^]* txn if \[[^,\]]+, [^,\]]+\]/],
+  ['transactionMissesOwnWrites', /FAIL {2}sequentialModel [^]* \[(?:put|delete) [^,]+, range /],
+  ['snapshotLosesLeaseTimers', /FAIL {2}leaseLifetime [^]* leaseGrant /],
+])('linearizability.property.ts detects the defect %s', async (defect, report) => {
+  expect(await propertyFailureOn(defect)).toMatch(report);
 });
 
 test('kill.chaos.ts detects a member that skips a log entry after a restart', async () => {

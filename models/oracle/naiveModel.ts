@@ -22,7 +22,9 @@ import {
   type TxnOutput,
   type Write,
 } from '../../src/history';
-import { noOperation } from './requests';
+
+/** An empty transaction operation, which protobuf can encode and etcd rejects. */
+export const noOperation = { f: 'none' } as unknown as TxnOperation;
 
 type State = readonly EtcdKeyValue[];
 
@@ -100,6 +102,17 @@ export class NaiveModel {
     for (const id of this.leases) copy.leases.add(id);
     copy.compacted = this.compacted;
     return copy;
+  }
+
+  /** Returns an independent model of the keys at an earlier revision and compaction. */
+  asOf(revision: number, compacted: number): NaiveModel {
+    const past = new NaiveModel();
+    for (let at = 2; at <= revision; at++) {
+      past.states.push(this.states[at]!);
+      past.events.push(this.events[at]!);
+    }
+    past.compacted = compacted;
+    return past;
   }
 
   apply(request: Write | TxnOperation, options: ApplyOptions = {}): OracleResponse {

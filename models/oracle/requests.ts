@@ -12,6 +12,7 @@ import {
   type TxnOperation,
   type Write,
 } from '../../src/history';
+import { noOperation } from './naiveModel';
 
 export function weighted<T>(
   ...choices: readonly (readonly [weight: number, arbitrary: fc.Arbitrary<T>])[]
@@ -53,9 +54,6 @@ const revisionBounds = fc.oneof({ weight: 4, arbitrary: fc.constant(0) }, fc.nat
 
 /** A range request for all keys at the current revision. */
 export const rangeOfAllKeys = op.range('\0', { end: '\0' });
-
-/** An empty transaction operation, which protobuf can encode and etcd rejects. */
-export const noOperation = { f: 'none' } as unknown as TxnOperation;
 
 const defaults: Readonly<Record<string, string>> = {
   sortOrder: 'none',

@@ -2,8 +2,7 @@
  * Adapts the naive model to the interface of the reference state machine, so that properties can
  * compare the two directly. It adds lease checkpoints, which clients never see.
  */
-import { NaiveModel, OracleRejection } from '../../models/oracle/naiveModel';
-import { noOperation } from '../../models/oracle/requests';
+import { NaiveModel, noOperation, OracleRejection } from '../../models/oracle/naiveModel';
 import { toBuffer } from '../../src/etcd/client/keys';
 import {
   op,

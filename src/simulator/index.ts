@@ -10,7 +10,7 @@ export type { SimulationOptions } from './plan/plan';
 export { describeSwarm, swarmPlan } from './swarm/swarm';
 export { companionKinds, companionSeed, drawCompanionSeed } from './swarm/companions';
 export type { SwarmOptions } from './swarm/randomPlan';
-export { shrunkError, timelineOf } from './failures/timeline';
+export { stepsOf, timelineOf } from './failures/timeline';
 export { shrinkPlan } from './failures/shrink';
 export { describeRecord, renderColumns } from './trace/traceTable';
 export { addMarks, allMarks, missedMarks, noMarks } from './nemesis/marks';

@@ -14,7 +14,9 @@ import type { NodeId } from '../reference/raft/types';
 import { describeDiskLeak } from './cluster/diskAtRest';
 import { divergentMajority } from './cluster/divergentCore';
 import { simMemberRecord } from './cluster/membership';
-import type { SimPlan, PlannedKind, ResolvedOutsider } from './plan/plan';
+import { hasFinalStep, type PlannedKind, type ResolvedOutsider, type SimPlan } from './plan/plan';
+import { keysWrittenBy } from './plan/requests';
+import { ExpiryWait } from './requests/expiryWait';
 import type { SimMember } from './cluster/simMember';
 import type { Watchers } from './clients/watchers';
 import type { SimWorld } from './world';
@@ -72,7 +74,7 @@ export class LivenessPhase {
     this.nowMs = parts.plan.options.safetyMs;
   }
 
-  /** Runs the phase. Returns the ms from full healing to convergence; undefined on a failure. */
+  /** Runs the phase. Returns the ms from full healing to convergence, unless it ends early. */
   run(): number | undefined {
     const { clients, world, plan } = this.parts;
     clients.stopPlanned();
@@ -87,7 +89,7 @@ export class LivenessPhase {
       if (!this.keepsLeader(plan.spares === undefined ? 'members' : 'strangers')) return undefined;
       if (!this.keepsLeadingAfterFailedTransfer(outsiders)) return undefined;
     }
-    if (!this.heal([])) return undefined;
+    if (!hasFinalStep(plan, 'healing') || !this.heal([])) return undefined;
     if (plan.spares !== undefined && !this.settleMembership()) return undefined;
     this.setTargets(this.currentMembers());
     this.parts.watchers.close(this.members);
@@ -98,9 +100,10 @@ export class LivenessPhase {
     // Members that never learned of their removal may still run, and must not depose the leader.
     if (plan.spares !== undefined && !this.keepsLeader('strangers')) return undefined;
     if (plan.estranged === true && !this.keepsLeadingWithFollowerCutOff()) return undefined;
-    if (!this.newestVoterCanLead()) return undefined;
+    if (hasFinalStep(plan, 'transfer') && !this.newestVoterCanLead()) return undefined;
+    if (hasFinalStep(plan, 'expiry') && !this.leasesExpire()) return undefined;
     if (plan.rival === true && !this.survivesFormerLeaderCampaign()) return undefined;
-    if (plan.spares !== undefined && !this.leaderCanBeRemoved()) return undefined;
+    if (hasFinalStep(plan, 'removal') && !this.leaderCanBeRemoved()) return undefined;
     return convergedMs;
   }
 
@@ -172,7 +175,9 @@ export class LivenessPhase {
   private setTargets(members: readonly SimMember[]): void {
     this.members = members.filter(({ isLost }) => !isLost);
     const { plan } = this.parts;
-    const keys = [...new Set(plan.operations.map(({ key }) => key))].sort((a, b) => a - b);
+    const written = (plan.requests ?? []).flatMap(({ call }) => keysWrittenBy(call));
+    const used = new Set([...plan.operations.map(({ key }) => key), ...written]);
+    const keys = [...used].sort((a, b) => a - b);
     const idAt = (i: number): number => this.members[i % this.members.length]!.id;
     const reads = this.members.map(({ id }) => this.probe(id, 'read', PROBE_KEY));
     const writes = this.members.map(({ id }) => this.probe(id, 'write', PROBE_KEY));
@@ -304,6 +309,12 @@ export class LivenessPhase {
     const voters = world.leader?.conf.voters ?? [];
     const transferee = this.members.filter(({ id, isUp }) => isUp && voters.includes(id)).at(-1);
     return transferee === undefined || this.canLead(transferee);
+  }
+
+  private leasesExpire(): boolean {
+    const { world, clients } = this.parts;
+    const wait = new ExpiryWait(world, clients, clients.oracle!.leases);
+    return this.converge(() => wait.isOver());
   }
 
   /** Transfers leadership to `transferee`, retrying as an operator would. */

@@ -94,7 +94,10 @@ class Simulation {
         this.watchers.onMemberDown(member);
       },
       ask: (operation) => this.clients.send(operation),
-      applied: (entry, outcome) => this.users?.applied(entry, outcome),
+      applied: (member, entry, outcome) => {
+        this.users?.applied(entry, outcome);
+        this.clients.oracle?.applied(member, entry, outcome);
+      },
     };
     this.world = new SimWorld(plan, hooks, options);
     this.world.recorder.addMeta({ model: 'etcd', judge: judgeOptions });
@@ -106,7 +109,7 @@ class Simulation {
   run(): SimOutcome {
     const { world, plan, clients, watchers, users } = this;
     world.begin();
-    clients.plan(plan.operations);
+    clients.plan([...plan.operations, ...(plan.requests ?? [])]);
     watchers.plan(plan.watchers ?? []);
     users?.plan(plan.userRequests ?? []);
     const advance = (untilMs: number): boolean => this.advance(untilMs);

@@ -65,7 +65,7 @@ export interface WorldHooks {
   /** Sends an unplanned client operation at once. */
   readonly ask?: (operation: SimOperation) => void;
   /** Called for each entry that any member applies. */
-  readonly applied?: (entry: Entry, outcome: Applied | undefined) => void;
+  readonly applied?: (member: NodeId, entry: Entry, outcome: Applied | undefined) => void;
 }
 
 export class SimWorld implements SimCluster, NetworkObserver {
@@ -222,7 +222,7 @@ export class SimWorld implements SimCluster, NetworkObserver {
       this.memberRecords.applied(member, entry, this.members[member - 1]!);
     }
     this.stateMachines.applied(member, entry, outcome, hash);
-    this.hooks.applied?.(entry, outcome);
+    this.hooks.applied?.(member, entry, outcome);
   }
 
   installed(member: NodeId, index: Index): void {

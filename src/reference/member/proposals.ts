@@ -43,6 +43,11 @@ export class Proposals {
     return { count: this.waiters.count, bytes: this.waiters.bytes };
   }
 
+  /** The sequence number that identifies the next proposal in the log. */
+  get upcomingSequence(): number {
+    return this.nextSequence;
+  }
+
   /** Whether any commands are waiting for `flush`. */
   get hasBatch(): boolean {
     return this.batch.length > 0;

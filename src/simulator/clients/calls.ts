@@ -26,6 +26,9 @@ interface Call {
   receiver: NodeId;
 }
 
+/** The id of a call that is not in the history. */
+export const UNRECORDED = -1;
+
 /** One-way latency between a client and a member, in microseconds. */
 const LATENCY_US_MIN = 50;
 const LATENCY_US_MAX = 400;
@@ -44,17 +47,21 @@ export class ClientCalls {
     return this.nextProcess++;
   }
 
-  /** Runs `serve` in the member's process, and calls `done` once. Returns the operation's id. */
+  /**
+   * Runs `serve` in the member's process, and calls `done` once. Returns the operation's id. A call
+   * without an `invocation` is left out of the history.
+   */
   send(
     to: NodeId,
-    invocation: Parameters<HistoryRecorder['invoke']>[0],
+    invocation: Parameters<HistoryRecorder['invoke']>[0] | undefined,
     serve: (member: SimMember, respond: Respond) => void,
     done: Respond,
   ): number {
     const { scheduler, recorder, members, plan } = this.world;
     const timeoutUs = plan.options.clientTimeoutMs * 1000;
     const timeout = scheduler.after(timeoutUs, () => this.giveUp(call, 'timeout'));
-    const call: Call = { id: recorder.invoke(invocation), timeout, done, receiver: 0 };
+    const id = invocation === undefined ? UNRECORDED : recorder.invoke(invocation);
+    const call: Call = { id, timeout, done, receiver: 0 };
     const respond: Respond = (completion, revision) =>
       this.afterLatency(() => this.complete(call, completion, revision));
     this.open.add(call);
@@ -95,7 +102,7 @@ export class ClientCalls {
   private complete(call: Call, completion: RecordedCompletion, revision?: number): void {
     if (!this.open.delete(call)) return;
     this.world.scheduler.cancel(call.timeout);
-    this.world.recorder.complete(call.id, completion);
+    if (call.id !== UNRECORDED) this.world.recorder.complete(call.id, completion);
     call.done(completion, revision);
   }
 

@@ -2,24 +2,29 @@
 import { allNamesOf } from '../../reference/bytes/allNamesOf';
 import type { EtcdOutput, RecordedCompletion } from '../../history';
 import type { Users } from '../access/users';
+import { keyName } from '../plan/keyName';
 import {
-  keyName,
   plannedRequestOf,
   modRevisionIn,
   type SimRequest,
   type SeenRevisions,
 } from '../plan/operations';
 import type { SimOperation } from '../plan/plan';
-import type { SimMember } from '../cluster/simMember';
+import type { PlannedRequest } from '../plan/requests';
+import { isRecorded } from '../requests/recordedRequests';
+import { RequestOracle } from '../requests/requestOracle';
+import { resolveCall } from '../requests/resolveCall';
 import { TraceKind } from '../trace/trace';
 import type { SimWorld } from '../world';
-import { ClientCalls, type Respond } from './calls';
-import { toCommand, readFrom } from './commands';
+import { ClientCalls } from './calls';
+import { Serving } from './serving';
+
+type ClientStep = SimOperation | PlannedRequest;
 
 interface Client {
   process: number;
   isBusy: boolean;
-  readonly queue: SimOperation[];
+  readonly queue: ClientStep[];
   readonly seenRevisions: SeenRevisions;
   /** The highest revision seen in any response. */
   revision: number;
@@ -31,18 +36,23 @@ export const PROBE_CLIENT = 1000;
 export class SimClients {
   private readonly clients = new Map<number, Client>();
   readonly calls: ClientCalls;
+  /** Set if the plan has `requests`. */
+  readonly oracle: RequestOracle | undefined;
+  private readonly serving: Serving;
   private unique = 0;
+  private readonly nextValue = (): string => String(++this.unique);
   private isAccepting = true;
 
-  /** If the cluster has `users`, the clients write as root. */
   constructor(
     private readonly world: SimWorld,
-    private readonly users: Users | undefined,
+    users: Users | undefined,
   ) {
     this.calls = new ClientCalls(world);
+    this.oracle = world.plan.requests && new RequestOracle(world, () => this.calls.newProcess());
+    this.serving = new Serving(world, this.calls, users, this.oracle);
   }
 
-  plan(operations: readonly SimOperation[]): void {
+  plan(operations: readonly ClientStep[]): void {
     for (const operation of operations) {
       this.world.scheduler.after(operation.atMs * 1000, () => {
         if (!this.isAccepting) return;
@@ -75,22 +85,28 @@ export class SimClients {
   }
 
   /** Sends an operation at once. `done` reports whether it succeeded. */
-  send(operation: SimOperation, done?: (ok: boolean) => void): void {
+  send(operation: ClientStep, done?: (ok: boolean) => void): void {
     const { trace } = this.world;
-    const { member: to, key } = operation;
+    const { member: to } = operation;
+    const key = keyNumberOf(operation);
     const client = this.client(operation.client);
-    const request = plannedRequestOf(operation, String(++this.unique), client);
+    const request =
+      'call' in operation
+        ? resolveCall(operation.call, this.oracle!.model.newest, this.nextValue)
+        : plannedRequestOf(operation, this.nextValue(), client);
     const { f, value } = request;
+    const keyField = key === NO_KEY ? undefined : { key: keyName(key) };
+    const invocation = { process: client.process, f, ...keyField, value, member: `n${to}` };
     const kind = operationKinds.indexOf(f);
     client.isBusy = true;
     const id = this.calls.send(
       to,
-      { process: client.process, f, key: keyName(key), value, member: `n${to}` },
-      (member, respond) => this.serve(member, request, respond),
+      isRecorded(request) ? invocation : undefined,
+      (member, respond) => this.serving.serve(member, request, respond),
       ({ type, value: output }, revision = 0) => {
         client.revision = Math.max(client.revision, revision);
         // Track the key's mod revision, except from compactions and reads of past revisions.
-        if (type === 'ok' && !('revision' in value))
+        if (type === 'ok' && 'kind' in operation && !('revision' in value))
           this.observe(client, key, output as EtcdOutput, revision);
         const outcome = outcomeNames.indexOf(type) + 1;
         trace.record(TraceKind.complete, to, client.process, kind, key, outcome, id);
@@ -104,34 +120,20 @@ export class SimClients {
     trace.record(TraceKind.invoke, to, client.process, kind, key, 0, id);
   }
 
-  private serve(member: SimMember, request: SimRequest, respond: Respond): void {
-    const { plan, marks, invariants } = this.world;
-    if (request.f !== 'range') {
-      const { valueBytes } = plan.options;
-      const command = this.users?.asRoot(member, request) ?? toCommand(request, valueBytes);
-      return this.calls.propose(member, command, respond);
-    }
-    const driver = member.driver!;
-    const read = (): void => {
-      const completion = readFrom(driver.machine, request.key, request.value);
-      if (completion.type === 'fail') marks.hit('read of a compacted revision');
-      respond(completion, completion.rev);
-    };
-    if (request.value.serializable) return read();
-    const { requiredIndex } = invariants.freshReads;
-    driver.readBarrier((rejection) => {
-      if (rejection !== undefined) return this.calls.reject(rejection, respond);
-      invariants.freshReads.served(member.id, driver.machine.appliedIndex, requiredIndex);
-      read();
-    });
-  }
-
   private observe(client: Client, key: number, output: EtcdOutput, revision: number): void {
     client.seenRevisions.set(keyName(key), modRevisionIn(output, revision));
     if ('succeeded' in output) {
       this.world.marks.hit(output.succeeded ? 'compare succeeded' : 'compare failed');
     }
   }
+}
+
+/** Stands for the key of a request that has none, or several. */
+export const NO_KEY = -1;
+
+function keyNumberOf(step: ClientStep): number {
+  const named = 'call' in step ? step.call : step;
+  return 'key' in named ? named.key : NO_KEY;
 }
 
 /** The operation kinds. Trace records store a kind as its index in this list. */
@@ -141,5 +143,9 @@ export const operationKinds = allNamesOf<SimRequest['f']>()([
   'delete',
   'txn',
   'compact',
+  'leaseGrant',
+  'leaseRevoke',
+  'leaseKeepAlive',
+  'leaseTimeToLive',
 ]);
 export const outcomeNames = allNamesOf<RecordedCompletion['type']>()(['ok', 'fail', 'info']);

@@ -69,7 +69,7 @@ function operationOf({ f, key, value }: TxnOperation, valueBytes: number): kv.Re
     case 'put': {
       const request = {
         key: toStoreKey(key),
-        value: bytesOf(value.value, valueBytes),
+        value: bytesOf(value.value, value.ignoreValue === true ? 0 : valueBytes),
         lease: value.lease === undefined ? NO_LEASE : BigInt(value.lease),
         prevKv: value.prevKv ?? false,
         ignoreValue: value.ignoreValue ?? false,
@@ -159,7 +159,7 @@ function outputOf(result: kv.OpResult, text = unpadded): EtcdOutput {
   }
 }
 
-function keyValueOf(pair: kv.KeyValue, text = unpadded): EtcdKeyValue {
+export function keyValueOf(pair: kv.KeyValue, text = unpadded): EtcdKeyValue {
   const { modRevision: mod, createRevision: create, version, lease } = pair;
 
   const unleased = { key: textOfKey(pair.key), value: text(pair.value), mod, create, version };
@@ -172,11 +172,17 @@ export function readFrom(
   key: string,
   input: RangeInput,
 ): RecordedCompletion {
+  const result = orRejection(() => machine.range(toRangeRequest(key, input)));
+  return completionOf(result, machine.revision);
+}
+
+/** Returns the result of `run`, or the rejection that it throws. */
+export function orRejection<Result>(run: () => Result): Result | KvError {
   try {
-    return completionOf(machine.range(toRangeRequest(key, input)), machine.revision);
+    return run();
   } catch (error) {
-    if (!(error instanceof KvError)) throw error;
-    return completionOf(error, machine.revision);
+    if (error instanceof KvError) return error;
+    throw error;
   }
 }
 

@@ -3,22 +3,23 @@
  * fail over when their member crashes. `WatchDelivery` checks their events. A slow watcher takes
  * one response at a time, so it falls behind and must be sent old revisions from the store.
  */
-import { type KvWatchResponse, type KvWatchStream, defaultWatch } from '../../reference/kv';
-import type { WatchView } from '../invariants/watchDelivery';
-import { keyName } from '../plan/operations';
+import type { KvWatchResponse, KvWatchStream } from '../../reference/kv';
 import type { PlannedWatcher } from '../plan/plan';
 import type { SimMember } from '../cluster/simMember';
 import { TraceKind } from '../trace/trace';
 import type { SimWorld } from '../world';
+import { StreamWatches } from './streamWatches';
 
 interface Watcher {
   readonly plan: PlannedWatcher;
-  readonly view: WatchView;
+  readonly watches: StreamWatches;
   member: SimMember | undefined;
   stream: KvWatchStream | undefined;
   /** Connection counter; events of an earlier connection are ignored. */
   connection: number;
   isTakePending: boolean;
+  /** A response that has left the stream's queue, and that the watcher has not read yet. */
+  inTransit: KvWatchResponse | undefined;
   takeMs: number;
 }
 
@@ -27,10 +28,6 @@ const RETRY_MS = 100;
 const PROGRESS_REQUEST_MS = 150;
 /** Latency from a member to a watcher. */
 const LATENCY_US = 200;
-/** A watch on a future revision starts this many revisions ahead. */
-const FUTURE_REVISION_OFFSET = 3;
-/** Range end that covers every key a plan can use. */
-const ALL_KEYS_END = '\0';
 
 export class Watchers {
   private readonly watchers: Watcher[] = [];
@@ -42,17 +39,16 @@ export class Watchers {
   }
 
   plan(plannedWatchers: readonly PlannedWatcher[]): void {
-    const { scheduler, watches } = this.world;
+    const { scheduler } = this.world;
     for (const plan of plannedWatchers) {
-      const key = plan.key === undefined ? undefined : keyName(plan.key);
-      const view = watches.watcher(this.watchers.length, key);
       const watcher: Watcher = {
         plan,
-        view,
+        watches: new StreamWatches(this.world, this.watchers.length, plan),
         member: undefined,
         stream: undefined,
         connection: 0,
         isTakePending: false,
+        inTransit: undefined,
         takeMs: plan.takeMs,
       };
       this.watchers.push(watcher);
@@ -73,10 +69,12 @@ export class Watchers {
 
   /** Describes a watcher that has not reached `revision`; undefined if all have. */
   describeLaggard(revision: number): string | undefined {
-    const laggard = this.watchers.find(({ view }) => view.next <= revision);
-    return (
-      laggard && `watcher ${laggard.view.id} is still waiting for revision ${laggard.view.next}`
-    );
+    for (const { watches } of this.watchers) {
+      const awaited = watches.awaitedUpTo(revision);
+      if (awaited === undefined) continue;
+      return `watcher ${watches.id} is still waiting for revision ${awaited}`;
+    }
+    return undefined;
   }
 
   onMemberDown(id: number): void {
@@ -89,7 +87,11 @@ export class Watchers {
 
   private pollProgress(watcher: Watcher): void {
     this.whileConnected(watcher, PROGRESS_REQUEST_MS * 1000, (stream) => {
-      watcher.member!.runtime!.enter(() => stream.requestProgress());
+      const { runtime, watches: hub } = watcher.member!;
+      runtime!.enter(() => {
+        hub!.notifyProgress();
+        stream.requestProgress();
+      });
       this.pollProgress(watcher);
     });
   }
@@ -102,20 +104,16 @@ export class Watchers {
       this.connectLater(watcher);
       return;
     }
-    const { plan, view } = watcher;
+    const { plan } = watcher;
     const connection = ++watcher.connection;
     watcher.member = member;
     watcher.isTakePending = false;
     member.runtime!.enter(() => {
-      const stream = hub.open(() => this.scheduleTake(watcher, connection));
+      const stream = hub.open(() => this.onReady(watcher, connection));
       watcher.stream = stream;
-      stream.create({
-        ...defaultWatch,
-        key: view.key ?? 'k',
-        rangeEnd: view.key === undefined ? ALL_KEYS_END : '',
-        startRevision: this.startRevisionOf(watcher, hub.revision),
-      });
+      watcher.watches.createOn(stream, hub.revision);
     });
+    this.scheduleCancellations(watcher);
     this.pollProgress(watcher);
     if (plan.reconnectMs <= 0) return;
     this.whileConnected(watcher, plan.reconnectMs * 1000, () => {
@@ -123,15 +121,13 @@ export class Watchers {
     });
   }
 
-  private startRevisionOf({ plan, view }: Watcher, revision: number): number {
-    if (view.next > 0) {
-      this.world.marks.hit('watch resumed');
-      if (view.next <= revision) this.world.marks.hit('watch fell behind');
-      return view.next;
+  private scheduleCancellations(watcher: Watcher): void {
+    for (const [id, { plan }] of watcher.watches.watches.entries()) {
+      if (plan.cancelMs === undefined) continue;
+      this.whileConnected(watcher, plan.cancelMs * 1000, (stream) =>
+        watcher.member!.runtime!.enter(() => stream.cancel(BigInt(id))),
+      );
     }
-    if (plan.from === 'now') return 0;
-    view.next = plan.from === 'first' ? 1 : revision + FUTURE_REVISION_OFFSET;
-    return view.next;
   }
 
   private memberFor({ plan, connection }: Watcher): SimMember | undefined {
@@ -141,6 +137,17 @@ export class Watchers {
       if (member.isUp && !member.isPaused && this.allowedMembers.has(member)) return member;
     }
     return undefined;
+  }
+
+  /**
+   * The gRPC service takes a response as soon as an idle stream has one, so the hub cannot drop it.
+   * Only a plan that lowers the hub's limits can tell the difference.
+   */
+  private onReady(watcher: Watcher, connection: number): void {
+    if (connection === watcher.connection && this.world.plan.options.watches !== undefined) {
+      watcher.inTransit = watcher.stream!.take();
+    }
+    this.scheduleTake(watcher, connection);
   }
 
   private scheduleTake(watcher: Watcher, connection: number): void {
@@ -155,7 +162,8 @@ export class Watchers {
     if (connection !== watcher.connection) return;
     watcher.isTakePending = false;
     for (;;) {
-      const response = stream.take();
+      const response = watcher.inTransit ?? stream.take();
+      watcher.inTransit = undefined;
       if (response === undefined) return;
       this.received(watcher, response);
       if (connection !== watcher.connection) return;
@@ -166,12 +174,12 @@ export class Watchers {
   }
 
   private received(watcher: Watcher, response: KvWatchResponse): void {
-    const { trace, watches, marks } = this.world;
-    const { view, member } = watcher;
+    const { trace, marks } = this.world;
+    const { watches, member } = watcher;
     const eventCount = response.events.length;
-    trace.record(TraceKind.watch, member!.id, view.id, response.revision, eventCount);
-    watches.received(view, member!.id, response);
-    if (!response.canceled) return;
+    trace.record(TraceKind.watch, member!.id, watches.id, response.revision, eventCount);
+    const hasLostWatch = watches.received(member!, response);
+    if (!hasLostWatch) return;
     if (response.compactRevision > 0) marks.hit('watch cancelled by compaction');
     this.reconnect(watcher);
   }
@@ -186,6 +194,7 @@ export class Watchers {
   private disconnect(watcher: Watcher): void {
     watcher.connection++;
     watcher.stream = undefined;
+    watcher.inTransit = undefined;
     watcher.member = undefined;
   }
 

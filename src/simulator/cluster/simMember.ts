@@ -194,7 +194,7 @@ export class SimMember implements MemberView {
       );
       this.removed = transport.removed;
       const machine = this.openState();
-      const watches = newWatchHub(machine, runtime);
+      const watches = newWatchHub(machine, runtime, world.plan.options.watches);
       this.driver = new Driver({
         options: { ...world.plan.options.member, id },
         log,

@@ -5,8 +5,15 @@
  * The seed never changes. Each subsystem has its own random stream, so a plan without a fault runs
  * identically up to that fault. The result still fails even if shrinking stops early.
  */
-import { calmOptions, type SimPlan, type SimulationOptions } from '../plan/plan';
-import type { SimFault, FaultTarget } from '../plan/faults';
+import {
+  calmOptions,
+  finalSteps,
+  hasFinalStep,
+  type SimPlan,
+  type SimulationOptions,
+} from '../plan/plan';
+import type { PlannedRequest } from '../plan/requests';
+import { simplerFaults, simplerRequests, simplerWatchers } from './simplerSteps';
 
 export interface ShrinkOptions {
   /** Whether a candidate plan still fails in the same way. */
@@ -30,7 +37,24 @@ export function shrinkPlan(plan: SimPlan, options: ShrinkOptions): ShrinkResult 
   return new SimPlanShrinker(plan, options).run();
 }
 
-type ListName = 'faults' | 'operations' | 'userRequests' | 'watchers' | 'outsiders';
+const lists = [
+  'faults',
+  'operations',
+  'requests',
+  'userRequests',
+  'watchers',
+  'outsiders',
+] as const;
+
+type ListName = (typeof lists)[number];
+type StepOf<List extends ListName> = NonNullable<SimPlan[List]>[number];
+
+const requestGroups: readonly ((request: PlannedRequest) => unknown)[] = [
+  ({ call }) => call.f,
+  ({ call }) => ('lease' in call ? call.lease : undefined),
+  ({ client }) => client,
+  ({ member }) => member,
+];
 
 class SimPlanShrinker {
   private best: SimPlan;
@@ -46,25 +70,26 @@ class SimPlanShrinker {
 
   run(): ShrinkResult {
     this.cutAt(this.options.failedAtMs);
-    for (let round = 0; round < 4 && !this.outOfTime; round++) {
+    while (!this.outOfTime) {
       const previous = this.best;
       this.shortenFaultPhase();
       this.removeGroups();
       this.simplifyLivenessPhase();
-      this.shrinkList('faults');
-      this.shrinkList('operations');
-      this.shrinkList('userRequests');
-      this.shrinkList('watchers');
-      this.shrinkList('outsiders');
+      for (const list of lists) this.shrinkList(list);
       this.resetOptions();
-      this.simplifyFaults();
+      this.simplifySteps('faults', simplerFaults);
+      this.simplifySteps('requests', simplerRequests);
+      this.simplifySteps('watchers', simplerWatchers);
+      this.joinClients('operations');
+      this.joinClients('requests');
       if (this.best === previous) break;
     }
     return { plan: this.best, runs: this.runs, complete: !this.outOfTime };
   }
 
   private attempt(plan: SimPlan): boolean {
-    if (this.outOfTime) return false;
+    // An attempt that changes nothing would count as progress, and the search would never end.
+    if (this.outOfTime || JSON.stringify(plan) === JSON.stringify(this.best)) return false;
     const { fails, shouldContinue, runsMax } = this.options;
     if (this.runs >= (runsMax ?? 2000) || shouldContinue?.() === false) {
       this.outOfTime = true;
@@ -80,6 +105,12 @@ class SimPlanShrinker {
     if (this.best.estranged === true) this.attempt({ ...this.best, estranged: false });
     if (this.best.rival === true) this.attempt({ ...this.best, rival: false });
     if (this.best.core === 'divergent') this.attempt({ ...this.best, core: 'planned' });
+    // A failure during the faults never gets to these steps, and its regression test keeps them.
+    if (this.options.failedAtMs !== undefined) return;
+    for (const step of finalSteps) {
+      if (!hasFinalStep(this.best, step)) continue;
+      this.attempt({ ...this.best, skipped: [...(this.best.skipped ?? []), step] });
+    }
   }
 
   /** Halves the duration of the fault (safety) phase as long as the plan still fails. */
@@ -96,13 +127,19 @@ class SimPlanShrinker {
     if (safetyMs < this.best.options.safetyMs) this.attempt(endingAt(this.best, safetyMs));
   }
 
-  /** Tries removing whole groups: operations by client, kind, key or member, and faults by kind. */
+  /** Tries removing whole groups: operations and requests by a field, and faults by kind. */
   private removeGroups(): void {
     for (const field of ['client', 'kind', 'key', 'member'] as const) {
       const values = new Set(this.best.operations.map((operation) => operation[field]));
       for (const value of values) {
         const operations = this.best.operations.filter((operation) => operation[field] !== value);
         this.attempt({ ...this.best, operations });
+      }
+    }
+    for (const groupOf of requestGroups) {
+      for (const group of new Set(this.best.requests?.map(groupOf))) {
+        const requests = this.best.requests!.filter((request) => groupOf(request) !== group);
+        this.attempt({ ...this.best, requests });
       }
     }
     for (const kind of new Set(this.best.faults.map((fault) => fault.kind))) {
@@ -155,6 +192,7 @@ class SimPlanShrinker {
     this.tryOptions({ disk: calm.disk });
     this.tryOptions({ clock: calm.clock });
     this.tryOptions({ valueBytes: calm.valueBytes });
+    if (this.best.options.watches !== undefined) this.tryOptions({ watches: {} });
     const { network, member } = this.best.options;
     for (const field of Object.keys(network) as (keyof typeof network)[]) {
       if (this.best.options.network[field] === calm.network[field]) continue;
@@ -171,14 +209,27 @@ class SimPlanShrinker {
     this.attempt({ ...this.best, options: { ...this.best.options, ...change } });
   }
 
-  /** Tries simpler variants of each fault. */
-  private simplifyFaults(): void {
-    for (let i = 0; i < this.best.faults.length && !this.outOfTime; i++) {
-      for (const simpler of simplerFaults(this.best.faults[i]!)) {
-        const faults = this.best.faults.map((fault, at) => (at === i ? simpler : fault));
-        if (this.attempt({ ...this.best, faults })) break;
-      }
+  /** Tries simpler variants of each step of a list. */
+  private simplifySteps<List extends 'faults' | 'requests' | 'watchers'>(
+    list: List,
+    simplerOf: (step: StepOf<List>) => readonly StepOf<List>[],
+  ): void {
+    const steps = () => (this.best[list] ?? []) as readonly StepOf<List>[];
+    for (let at = 0; at < steps().length && !this.outOfTime;) {
+      const isSimplified = simplerOf(steps()[at]!).some((simpler) =>
+        this.attempt({ ...this.best, [list]: steps().with(at, simpler) }),
+      );
+      if (!isSimplified) at++;
     }
+  }
+
+  /** Some operations only delay others. One client that never pauses needs none of those. */
+  private joinClients(list: 'operations' | 'requests'): void {
+    const steps: readonly { readonly atMs: number }[] = this.best[list] ?? [];
+    if (steps.length < 2) return;
+    const inOrder = steps.toSorted((a, b) => a.atMs - b.atMs);
+    const joined = inOrder.map((step) => ({ ...step, client: 0, atMs: inOrder[0]!.atMs }));
+    this.attempt({ ...this.best, [list]: joined });
   }
 }
 
@@ -189,24 +240,10 @@ function endingAt(plan: SimPlan, safetyMs: number): SimPlan {
     options: { ...plan.options, safetyMs },
     faults: plan.faults.filter(({ atMs }) => atMs <= safetyMs),
     operations: plan.operations.filter(({ atMs }) => atMs <= safetyMs),
+    ...(plan.requests && { requests: plan.requests.filter(({ atMs }) => atMs <= safetyMs) }),
     ...(plan.userRequests && {
       userRequests: plan.userRequests.filter(({ atMs }) => atMs <= safetyMs),
     }),
     ...(plan.watchers && { watchers: plan.watchers.filter(({ atMs }) => atMs <= safetyMs) }),
   };
-}
-
-function simplerFaults(fault: SimFault): SimFault[] {
-  const simpler: SimFault[] = [];
-  if (fault.kind === 'partition') {
-    if (fault.shape !== 'split') simpler.push({ ...fault, shape: 'split' });
-    const [first] = fault.group;
-    if (first !== undefined && fault.group.length > 1) simpler.push({ ...fault, group: [first] });
-    const group = new Set<FaultTarget>(fault.group);
-    if (group.size < fault.group.length) simpler.push({ ...fault, group: [...group] });
-  }
-  if (fault.kind === 'hold' && fault.direction === 'both') {
-    simpler.push({ ...fault, direction: 'from' }, { ...fault, direction: 'to' });
-  }
-  return simpler;
 }

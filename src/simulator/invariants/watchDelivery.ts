@@ -3,8 +3,10 @@
  * with a single comparison against the changes that the members applied.
  */
 import { covers } from '../../history';
-import type { KvEvent, KvWatchResponse } from '../../reference/kv';
+import type { KeyValue, KvEvent, KvWatchResponse } from '../../reference/kv';
 import type { NodeId } from '../../reference/raft/types';
+import { sameBytes } from '../../reference/storage/bytes';
+import { keyValueOf } from '../clients/commands';
 import type { Invariant, Report } from './invariant';
 
 /** One watch client, across all of its connections. */
@@ -14,6 +16,9 @@ export interface WatchView {
   readonly key: string | undefined;
   /** The end of the watched range, as in etcd: '' for a single key. */
   readonly end: string;
+  readonly filter?: 'noPut' | 'noDelete' | undefined;
+  /** Whether the watch asked for previous values. They are not checked if this is undefined. */
+  readonly prevKv?: boolean;
   /** The first revision that the watcher has not received; 0 until the watch is created. */
   next: number;
 }
@@ -33,7 +38,8 @@ export class WatchDelivery implements Invariant {
     return { id, key, end, next: 0 };
   }
 
-  received(view: WatchView, member: NodeId, response: KvWatchResponse): void {
+  /** `compactedAt` is the member's compacted revision, up to which previous values may be gone. */
+  received(view: WatchView, member: NodeId, response: KvWatchResponse, compactedAt = 0): void {
     const { canceled, compactRevision, created, revision, events } = response;
     if (canceled) {
       if (compactRevision > 0) this.compacted(view, member, compactRevision);
@@ -49,6 +55,7 @@ export class WatchDelivery implements Invariant {
       return;
     }
     this.compare(view, member, revision, events);
+    if (view.prevKv !== undefined) this.comparePrevious(view, member, events, compactedAt);
     view.next = Math.max(view.next, revision + 1);
   }
 
@@ -72,6 +79,7 @@ export class WatchDelivery implements Invariant {
       }
       for (const change of changes) {
         if (range !== undefined && !covers(range, change.kv.key)) continue;
+        if (view.filter === (change.type === 'put' ? 'noPut' : 'noDelete')) continue;
         const actual = events[position++];
         if (actual !== undefined && isSameEvent(actual, change)) continue;
         this.fail(view, member, `should get ${describe(change)} next but gets ${describe(actual)}`);
@@ -87,6 +95,30 @@ export class WatchDelivery implements Invariant {
     }
   }
 
+  private comparePrevious(
+    view: WatchView,
+    member: NodeId,
+    events: readonly KvEvent[],
+    compactedAt: number,
+  ): void {
+    for (const event of events) {
+      const { kv, prevKv: actual } = event;
+      if (actual === undefined && kv.modRevision <= compactedAt) continue;
+      const expected = view.prevKv === true ? this.versionBefore(kv) : undefined;
+      if (isSameKv(actual, expected)) continue;
+      const previous = `the previous value ${describeKv(actual)}, not ${describeKv(expected)}`;
+      this.fail(view, member, `gets ${describe(event)} with ${previous}`);
+    }
+  }
+
+  private versionBefore({ key, modRevision }: KeyValue): KeyValue | undefined {
+    for (let revision = modRevision - 1; revision > 1; revision--) {
+      const change = this.changesAt(revision)?.find(({ kv }) => kv.key === key);
+      if (change !== undefined) return change.type === 'put' ? change.kv : undefined;
+    }
+    return undefined;
+  }
+
   private fail(view: WatchView, member: NodeId, problem: string): void {
     const keys = view.end === '' ? (view.key ?? 'all keys') : JSON.stringify([view.key, view.end]);
     this.report(this, `watcher ${view.id} of ${keys} at n${member} ${problem}`);
@@ -94,16 +126,28 @@ export class WatchDelivery implements Invariant {
 }
 
 function isSameEvent(a: KvEvent, b: KvEvent): boolean {
+  return a.type === b.type && isSameKv(a.kv, b.kv);
+}
+
+function isSameKv(a: KeyValue | undefined, b: KeyValue | undefined): boolean {
+  if (a === b || a === undefined || b === undefined) return a === b;
   return (
-    a.type === b.type &&
-    a.kv.key === b.kv.key &&
-    a.kv.modRevision === b.kv.modRevision &&
-    a.kv.version === b.kv.version &&
-    a.kv.createRevision === b.kv.createRevision
+    a.key === b.key &&
+    a.modRevision === b.modRevision &&
+    a.version === b.version &&
+    a.createRevision === b.createRevision &&
+    a.lease === b.lease &&
+    sameBytes(a.value, b.value)
   );
 }
 
 function describe(event: KvEvent | undefined): string {
   if (event === undefined) return 'nothing';
-  return `the ${event.type} of ${event.kv.key} at revision ${event.kv.modRevision}`;
+  const { type, kv } = event;
+  const content = type === 'put' ? ` ${describeKv(kv)}` : '';
+  return `the ${type} of ${kv.key} at revision ${kv.modRevision}${content}`;
+}
+
+function describeKv(kv: KeyValue | undefined): string {
+  return kv === undefined ? 'none' : JSON.stringify(keyValueOf(kv));
 }

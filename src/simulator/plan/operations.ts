@@ -3,10 +3,11 @@
  * identifies the write that it saw. A compare-and-swap uses the revision at which this client last
  * saw the key, as etcd users do, and reads the key if the comparison fails.
  */
-import { op, type EtcdOutput, type RequestOf, type TxnOperation } from '../../history';
+import { op, type EtcdOutput, type RequestOf, type TxnOperation, type Write } from '../../history';
+import { keyName } from './keyName';
 import type { SimOperation } from './plan';
 
-export type SimRequest = TxnOperation | RequestOf<'compact'>;
+export type SimRequest = TxnOperation | Write | RequestOf<'leaseKeepAlive' | 'leaseTimeToLive'>;
 
 /** The mod revision at which a client last saw each key; 0 if the key did not exist. */
 export type SeenRevisions = Map<string, number>;
@@ -22,15 +23,6 @@ export interface ClientKnowledge {
 const PAST_REVISIONS = 4;
 /** How many revisions a compaction keeps. */
 const KEPT_REVISIONS = 3;
-
-const keyNames = new Map<number, string>();
-
-/** Returns one interned string per key, because every member compares and hashes it often. */
-export function keyName(key: number): string {
-  let name = keyNames.get(key);
-  if (name === undefined) keyNames.set(key, (name = `k${key}`));
-  return name;
-}
 
 /** Builds the request for a planned operation; `uniqueValue` is the value to write. */
 export function plannedRequestOf(

@@ -2,8 +2,10 @@
  * A plan fully describes a run as plain data: cluster, devices, faults (`faults.ts`) and
  * operations. The same plan always gives the same run. Times are virtual ms since the start.
  */
+import type { WatchHubOptions } from '../../reference/kv/watch/watchHub';
 import type { DriverOptions } from '../../reference/member/driverOptions';
 import type { SimFault } from './faults';
+import { describePlannedRequest, type PlannedKeys, type PlannedRequest } from './requests';
 import { describePlannedUserRequest, type PlannedUserRequest } from './userRequests';
 
 /**
@@ -32,15 +34,27 @@ export interface SimOperation {
   readonly member: number;
 }
 
-/** A client that watches one key or all keys. */
-export interface PlannedWatcher {
-  readonly atMs: number;
-  /** The member to connect to, from 1. If it is down, the watcher tries the next one. */
-  readonly member: number;
-  /** The key to watch; undefined for all keys. */
+/** One watch on a stream. */
+export interface PlannedWatch extends Partial<PlannedKeys> {
+  /** The first key to watch; undefined for all keys. */
   readonly key?: number;
   /** Where the watch starts: now, at the first revision, or at a future revision. */
   readonly from: 'now' | 'first' | 'future';
+  readonly filter?: 'noPut' | 'noDelete';
+  readonly prevKv?: boolean;
+  readonly fragment?: boolean;
+  readonly progressNotify?: boolean;
+  /** The client cancels the watch this long after each connect. By default it never does. */
+  readonly cancelMs?: number;
+}
+
+/** A client with one stream, on which it has at least one watch. */
+export interface PlannedWatcher extends PlannedWatch {
+  readonly atMs: number;
+  /** The member to connect to, from 1. If it is down, the watcher tries the next one. */
+  readonly member: number;
+  /** Further watches on the same stream. Default: none. */
+  readonly others?: readonly PlannedWatch[];
   /** Pause between reading two watch responses; 0 reads all responses at once. */
   readonly takeMs: number;
   /** The watcher moves to another member after this long; if 0, only when its member crashes. */
@@ -104,6 +118,8 @@ export interface SimulationOptions {
   readonly disk: DiskPlan;
   readonly clock: ClockPlan;
   readonly member: MemberPlan;
+  /** Byte limits of the members' watches. By default a short run never reaches them. */
+  readonly watches?: Pick<WatchHubOptions, 'totalBytesMax' | 'sendingBytesMax' | 'fragmentBytes'>;
 }
 
 export interface SimPlan {
@@ -113,6 +129,8 @@ export interface SimPlan {
   readonly options: SimulationOptions;
   readonly faults: readonly SimFault[];
   readonly operations: readonly SimOperation[];
+  /** Requests with any option. If set, every response is also compared with a sequential model. */
+  readonly requests?: readonly PlannedRequest[];
   /** Number of members that may be added later, numbered after the initial ones. Default 0. */
   readonly spares?: number;
   /** Watch clients. Default: none. */
@@ -127,6 +145,22 @@ export interface SimPlan {
   readonly estranged?: boolean;
   /** If true, the run ends with a campaign by a former leader, which no member may support. */
   readonly rival?: boolean;
+  /** The final steps that shrinking has left out. Default: none. */
+  readonly skipped?: readonly FinalStep[];
+}
+
+/**
+ * The steps that end every run to which they apply. Without `healing`, the run ends as soon as a
+ * majority is healed.
+ */
+export const finalSteps = ['healing', 'transfer', 'expiry', 'removal'] as const;
+
+export type FinalStep = (typeof finalSteps)[number];
+
+export function hasFinalStep({ skipped, requests, spares }: SimPlan, step: FinalStep): boolean {
+  if (skipped?.includes(step) === true) return false;
+  if (step === 'expiry') return requests !== undefined;
+  return step !== 'removal' || spares !== undefined;
 }
 
 /** Options of a fault-free cluster: the base of random plans, and the goal of shrinking. */
@@ -151,9 +185,10 @@ export const calmOptions: SimulationOptions = {
 
 /** Describes all client operations and user requests of a plan, with their times. */
 export function describeRequests(plan: SimPlan): { atMs: number; text: string }[] {
-  const { operations, userRequests = [] } = plan;
+  const { operations, requests = [], userRequests = [] } = plan;
   return [
     ...operations.map((item) => ({ atMs: item.atMs, text: describePlannedOperation(item) })),
+    ...requests.map((item) => ({ atMs: item.atMs, text: describePlannedRequest(item) })),
     ...userRequests.map((item) => ({ atMs: item.atMs, text: describePlannedUserRequest(item) })),
   ];
 }

@@ -198,7 +198,7 @@ export function describeSwarm(plan: SimPlan): string {
     `snapshot=${member.snapshotEntries ?? 'default'}`,
     `message=${member.maxMessageBytes ?? 'default'}`,
     `faults=${plan.faults.length}(${kinds.join('+') || 'none'})`,
-    `operations=${plan.operations.length}`,
+    `operations=${plan.operations.length + (plan.requests?.length ?? 0)}`,
     ...(plan.userRequests === undefined ? [] : [`userRequests=${plan.userRequests.length}`]),
     `watchers=${plan.watchers?.length ?? 0}`,
     `outsiders=${outsiders.map(describeOutsider).join('+') || 'none'}`,

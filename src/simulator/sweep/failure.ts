@@ -26,6 +26,8 @@ export type { StoredFailure };
 /** Checks that are decided only at the end of a run, whatever time their violation reports. */
 const finalChecks = new Set(['linearizability', 'determinism', 'liveness', 'stableLeader']);
 
+const PARTLY_SHRUNK = 'shrinking reached its limit, so the failure may not need all of these steps';
+
 export interface MinimizeLimits {
   /** Time limit for shrinking. Default: none. */
   readonly budgetMs?: number;
@@ -45,7 +47,11 @@ export function minimize(
   const isEarly =
     violation.timeMs <= plan.options.safetyMs && !finalChecks.has(violation.invariant);
   const options = { judge: judgeHistory, safetyOnly: isEarly };
-  const { plan: shrunk, runs } = shrinkPlan(plan, {
+  const {
+    plan: shrunk,
+    runs,
+    complete,
+  } = shrinkPlan(plan, {
     fails: (candidate) => simulate(candidate, options).violation?.invariant === violation.invariant,
     ...(isEarly && { failedAtMs: violation.timeMs }),
     ...(runsMax !== undefined && { runsMax }),
@@ -64,6 +70,7 @@ export function minimize(
     original: { faults: plan.faults.length, operations: describeRequests(plan).length },
     shrinkRuns: runs,
     shrinkMs: Math.round(performance.now() - startMs),
+    ...(!complete && { isShrunkPartly: true }),
   };
 }
 
@@ -123,6 +130,7 @@ export function describeFailure(failure: StoredFailure): string {
       `${failure.events} events (from ${original.faults} faults, ` +
       `${original.operations} operations; ${failure.shrinkRuns} runs, ` +
       `${(failure.shrinkMs / 1000).toFixed(1)} s)`,
-    ...timelineOf(plan),
+    ...(failure.isShrunkPartly === true ? [PARTLY_SHRUNK] : []),
+    ...timelineOf(plan, violation.timeMs),
   ].join('\n');
 }

@@ -1,7 +1,6 @@
 /** Renders a failed simulation as one HTML page: the invariant, the steps and a diagram. */
 import {
-  describeFault,
-  describeRequests,
+  stepsOf,
   describeSwarm,
   renderColumns,
   describeRecord,
@@ -37,10 +36,6 @@ export function failurePage(
   const { invariant, sentence, details, timeMs, event } = violation;
   const members = plan.members + (plan.spares ?? 0);
   const records = outcome.records();
-  const steps = [
-    ...plan.faults.map((fault) => ({ atMs: fault.atMs, text: describeFault(fault) })),
-    ...describeRequests(plan),
-  ].sort((a, b) => a.atMs - b.atMs);
   const body = html`<h1>${invariant} is violated</h1>
     <dl>
       <dt>Expected</dt>
@@ -56,7 +51,7 @@ export function failurePage(
     </dl>
     <h2>Steps</h2>
     <ol>
-      ${steps.map(({ text }) => html`<li>${text}</li>`)}
+      ${stepsOf(plan, timeMs).map((text) => html`<li>${text}</li>`)}
     </ol>
     <h2>Messages at the end</h2>
     <div class="wide">${lamportDiagram(outcome.messages(), records, members)}</div>

@@ -14,4 +14,6 @@ export interface StoredFailure {
   readonly original: { readonly faults: number; readonly operations: number };
   readonly shrinkRuns: number;
   readonly shrinkMs: number;
+  /** Set if shrinking stopped at a limit, before the plan was minimal. */
+  readonly isShrunkPartly?: true;
 }

@@ -5,6 +5,8 @@ const livenessChecks = new Set(['liveness', 'stableLeader', 'boundedWork']);
 /** Checks on the clients' responses; such a failure does not identify the faulty member. */
 const clientChecks: ReadonlySet<string> = new Set([
   'linearizability',
+  'sequentialModel',
+  'leaseLifetime',
   'watch',
   'exactlyOnce',
   ...historyRules,

@@ -1,6 +1,7 @@
 /** Renders a trace as text: one line per event, and one column per member with its state. */
 import { messageTypes, type MessageType } from '../../reference/raft/types';
-import { operationKinds, outcomeNames } from '../clients/clients';
+import { UNRECORDED } from '../clients/calls';
+import { NO_KEY, operationKinds, outcomeNames } from '../clients/clients';
 import { faultKinds } from '../plan/faults';
 import { TraceKind, type TraceRecord } from './trace';
 
@@ -73,12 +74,9 @@ export function describeRecord(record: TraceRecord): string | undefined {
     case TraceKind.heal:
       return `${kind === TraceKind.heal ? 'end of' : 'FAULT'} ${faultKinds[a]} ${targets(b)}`;
     case TraceKind.invoke:
-      return `process ${a} sends n${member} ${operationKinds[b]} k${c} (operation ${e})`;
+      return `process ${a} sends n${member} ${describeCall(record)}`;
     case TraceKind.complete:
-      return (
-        `process ${a} gets ${outcomeNames[d - 1]} for ` +
-        `${operationKinds[b]} k${c} (operation ${e})`
-      );
+      return `process ${a} gets ${outcomeNames[d - 1]} for ${describeCall(record)}`;
     case TraceKind.watch:
       return `watcher ${a} gets revision ${b} at n${member}, ${c} events`;
     case TraceKind.write:
@@ -90,6 +88,11 @@ export function describeRecord(record: TraceRecord): string | undefined {
     case TraceKind.sync:
       return undefined;
   }
+}
+
+function describeCall({ b: kind, c: key, e: id }: TraceRecord): string {
+  const keyText = key === NO_KEY ? '' : ` k${key}`;
+  return `${operationKinds[kind]}${keyText}${id === UNRECORDED ? '' : ` (operation ${id})`}`;
 }
 
 /** Describes one log write: a snapshot, entries, and the term with its vote. */

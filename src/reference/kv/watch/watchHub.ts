@@ -162,7 +162,11 @@ export class WatchHub {
     return false;
   }
 
-  /** Opens a stream. `onReady` is called when a response arrives after `take` returned none. */
+  /**
+   * Opens a stream. `onReady` is called when a response arrives after `take` returned none. It
+   * should take that response at once: at the memory limit, two streams could otherwise drop each
+   * other's only response forever.
+   */
   open(onReady: () => void): KvWatchStream {
     const stream = new KvWatchStream(this.owner, this.limits, onReady);
     this.streams.add(stream);
