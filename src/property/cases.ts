@@ -7,6 +7,7 @@ import { requireNoRealTimer } from './escapes';
 import type { Reached, RunEvidence } from './evidence';
 import { NoEvidence, PropertyFailure } from './failure';
 import { writeDiagram } from './failureDiagram';
+import { errorText } from './methods';
 import type { PropertyRunOptions } from './options';
 import { calmPlan, isCalm, type Plan } from './plan';
 import type { PlanArbitrary } from './planArbitrary';
@@ -15,6 +16,7 @@ import { RealIoMistake } from './runLoop';
 import type { PlanResult } from './runPlan';
 import { turnOfEventLoop } from './settled';
 import { RunTrace } from './runTrace';
+import { TestMistake } from './testMistake';
 import { planToJson } from './writtenPlan';
 
 /** A run of a generated plan on another thread. */
@@ -67,11 +69,8 @@ const historyMeta = { judge: { rules: [] } };
 
 export class CaseRunner<State> {
   usageError: { readonly error: unknown } | undefined;
-  /**
-   * The latest run. A run interrupted by a time limit continues until its clients finish and its
-   * faults are healed, because no fault may be left active when the property returns.
-   */
-  running: Promise<unknown> = Promise.resolve();
+  /** Why shrinking ended before the plan was minimal, if it did. */
+  shrinkingEnd: string | undefined;
   /** The first plans that passed, which can be run again without their faults. */
   readonly firstPlans: Plan[] = [];
   /** Number of upcoming plans that run twice, to test that runs are repeatable. */
@@ -93,18 +92,23 @@ export class CaseRunner<State> {
     this.limits = { ...processDefaults, ...property.run.judge, model, explains: false };
   }
 
+  get hasFailed(): boolean {
+    return this.latestFailure !== undefined;
+  }
+
   /** Runs and checks a plan. If it has already run on another thread, `swept` is its outcome. */
   async passes(plan: Plan, swept?: SweptRun): Promise<boolean> {
     // A usage error in the test is not a store failure, so there is nothing to shrink.
-    if (this.usageError !== undefined) return true;
-    if (this.latestFailure !== undefined) this.shrinkRuns++;
-    if (this.property.mayRun?.(this.property.evidence.runs, this.shrinkRuns) === false) return true;
+    if (this.usageError !== undefined || this.shrinkingEnd !== undefined) return true;
+    if (this.hasFailed) this.shrinkRuns++;
+    const mayRun = this.property.mayRun?.(this.property.evidence.runs, this.shrinkRuns) ?? true;
+    // No limit or interruption applies to a plan that has already run, since it may have failed.
+    const hasRun = swept !== undefined;
+    if (!mayRun && !hasRun) return true;
     try {
       if (performance.now() - this.lastYieldAt >= YIELD_EVERY_MS) await this.yieldToTest();
-      this.property.run.signal?.throwIfAborted();
-      const attempt = this.attempt(plan, swept);
-      this.running = attempt.catch(() => undefined);
-      const run = await attempt;
+      if (!hasRun) this.property.run.signal?.throwIfAborted();
+      const run = await this.attempt(plan, swept);
       if (!run.hasFailed) return true;
       // Shrinking must not trade a safety violation for a mere lack of progress.
       const isSafetyKnown = this.latestFailure && this.latestFailure.result.failure !== 'stall';
@@ -113,6 +117,11 @@ export class CaseRunner<State> {
       this.property.evidence.close();
       return false;
     } catch (error) {
+      // Only a mistake in the test casts doubt on a failure that was already found.
+      if (this.hasFailed && !(error instanceof TestMistake)) {
+        this.shrinkingEnd = errorText(error);
+        return true;
+      }
       this.usageError = { error };
       return false;
     }
@@ -136,7 +145,10 @@ export class CaseRunner<State> {
       path: search.path ?? planToJson(run.result.plan) ?? '',
       message,
       details: run.result.details ?? [],
-      notes: isRepeatable ? await this.noteOnOrder(plan) : notes,
+      notes: [
+        ...(isRepeatable ? await this.noteOnOrder(plan) : notes),
+        ...(this.shrinkingEnd === undefined ? [] : [`Shrinking ended early: ${this.shrinkingEnd}`]),
+      ],
       history,
       plan: run.result.plan,
       steps,

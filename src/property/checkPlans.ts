@@ -3,13 +3,18 @@
  *
  * Invariant: a property passes only with evidence. An inconclusive history, an operation that never
  * succeeded or a state that was never reached each fail it with an explanation.
+ *
+ * Invariant: the time limit acts only between plans. A plan that has begun runs to its end, so its
+ * faults are healed and its failure counts.
  */
 
 import fc from 'fast-check';
 
+import { counted } from '../base/helpers/words';
 import { CaseRunner, type PropertyUnderTest, type Sweep, type SweptRun } from './cases';
 import { formatCoverage } from './evidence';
 import { TestMistake } from './testMistake';
+import type { PropertyRunOptions } from './options';
 import { calmPlan, type Plan } from './plan';
 import { firstRandomNumber } from './randomNumbers';
 import { turnOfEventLoop } from './settled';
@@ -29,7 +34,6 @@ export async function checkPlans<State>(property: PropertyUnderTest<State>): Pro
   try {
     await withUnhandledRejections(() => search(cases));
   } finally {
-    await cases.running;
     if (run.report === true) console.log(formatCoverage(evidence.reached));
     else if (typeof run.report === 'function') run.report(evidence.reached);
   }
@@ -44,19 +48,24 @@ async function search<State>(cases: CaseRunner<State>): Promise<void> {
   const complete = (plan: WrittenPlan): Plan =>
     cases.property.plans.withCluster(completePlan(plan, operationNames, faultNames));
   if (run.path?.startsWith('{') === true)
-    return tryExamples(cases, [complete(parsePlan(run.path))]);
+    return void (await tryExamples(cases, [complete(parsePlan(run.path))]));
   const examples = run.path === undefined ? (run.examples ?? []).map(complete) : [];
-  if (examples.length > 0) await tryExamples(cases, examples);
+  const examplesRun = examples.length > 0 ? await tryExamples(cases, examples) : 0;
+  let plansRun = 0;
   const numRuns = run.numRuns - examples.length;
   if (run.path !== undefined) {
-    if (numRuns > 0) await tryPlans(cases, { numRuns, path: run.path });
+    if (numRuns > 0) plansRun = await tryPlans(cases, { numRuns, path: run.path });
+    warnIfCutShort(run, plansRun, numRuns, 'plan');
     return;
   }
   if (numRuns > 0) {
     const replays = isDeterministic && !sweep ? Math.min(REPLAYS_MAX, numRuns >> 2) : 0;
     cases.replaysLeft = replays;
     const endMs = performance.now() + (run.timeLimitMs ?? Infinity);
-    await (sweep ? trySweep(cases, sweep) : tryPlans(cases, { numRuns: numRuns - replays }));
+    if (sweep) await trySweep(cases, sweep);
+    else plansRun = await tryPlans(cases, { numRuns: numRuns - replays });
+    // A plan that ran twice counts twice, as it does in `numRuns`.
+    plansRun += replays - cases.replaysLeft;
     const runsMax = runsForEvidence[isDeterministic ? 'virtual' : 'real'];
     for (let runs = numRuns; runs < runsMax && performance.now() < endMs; runs++) {
       const gap = evidence.shortfall ?? evidence.untestedFault;
@@ -73,6 +82,14 @@ async function search<State>(cases: CaseRunner<State>): Promise<void> {
     for (const plan of cases.firstPlans.slice(0, 1)) await cases.requireVirtualTimers(plan);
     throw error;
   }
+  warnIfCutShort(run, examplesRun, examples.length, 'example');
+  if (!sweep) warnIfCutShort(run, plansRun, numRuns, 'plan');
+}
+
+function warnIfCutShort(run: PropertyRunOptions, done: number, wanted: number, noun: string): void {
+  if (run.timeLimitMs === undefined || done >= wanted) return;
+  const share = wanted === Infinity ? counted(done, noun) : `${done} of ${counted(wanted, noun)}`;
+  console.warn(`linearizable(): only ${share} ran within timeLimitMs (${run.timeLimitMs} ms)`);
 }
 
 function parsePlan(path: string): WrittenPlan {
@@ -117,26 +134,32 @@ async function trySweep<State>(cases: CaseRunner<State>, sweep: Sweep): Promise<
   throw await cases.failure(details.counterexample![0], search);
 }
 
-function tryExamples<State>(cases: CaseRunner<State>, plans: readonly Plan[]): Promise<void> {
+function tryExamples<State>(cases: CaseRunner<State>, plans: readonly Plan[]): Promise<number> {
   const examples = plans.map((plan): [Plan] => [plan]);
   return tryPlans(cases, { numRuns: plans.length, examples });
 }
 
+/** Returns the number of plans that ran and passed, and throws if one failed. */
 async function tryPlans<State>(
   cases: CaseRunner<State>,
   parameters: Pick<fc.Parameters<[Plan]>, 'numRuns' | 'path' | 'examples'>,
-): Promise<void> {
+): Promise<number> {
   const { plans, run } = cases.property;
-  const property = fc.asyncProperty(plans, (plan) => cases.passes(plan));
+  const endMs = performance.now() + (run.timeLimitMs ?? Infinity);
+  // fast-check's own time limit would abandon the running plan, and with it any failure.
+  const property = fc.asyncProperty(plans, (plan) => {
+    if (performance.now() < endMs) return cases.passes(plan);
+    if (cases.hasFailed) cases.shrinkingEnd ??= `timeLimitMs (${run.timeLimitMs} ms) had passed`;
+    const endsSearch = true;
+    throw new fc.PreconditionFailure(endsSearch);
+  });
   const details = await fc.check(property, {
     ...parameters,
     endOnFailure: run.shrinks === false,
     ...(run.seed === undefined ? {} : { seed: run.seed }),
-    ...(run.timeLimitMs === undefined ? {} : { interruptAfterTimeLimit: run.timeLimitMs }),
   });
-  await cases.running;
   if (cases.usageError !== undefined) throw cases.usageError.error;
-  if (details.counterexample === null) return;
+  if (details.counterexample === null) return details.numRuns;
   const { counterexamplePath, seed, numRuns, numShrinks } = details;
   const [plan] = details.counterexample;
   // A replay path into `examples` breaks when that list changes, so do not report one.

@@ -26,7 +26,11 @@ export interface PropertyRunOptions {
   readonly seed?: number | undefined;
   /** fast-check's replay path, which reproduces a failure together with `seed`. */
   readonly path?: string | undefined;
-  /** Wall-clock limit for running and shrinking. Default: none. */
+  /**
+   * Wall-clock limit for running and shrinking. Default: none.
+   *
+   * A plan that has begun runs to its end, and may still fail the test.
+   */
   readonly timeLimitMs?: number | undefined;
   /**
    * Whether to shrink a failing plan. Default true.

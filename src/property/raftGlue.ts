@@ -8,7 +8,7 @@ import { inspect } from 'node:util';
 
 import { intendedName } from './intendedName';
 import { errorText } from './methods';
-import type { RaftState } from './raftInvariants';
+import type { RaftState } from './raftState';
 import { TestMistake } from './testMistake';
 
 /** How messages name the parts of the glue that report states and promises. */
@@ -36,25 +36,49 @@ export function callGlue<T>(name: string, call: () => T): T {
   }
 }
 
-/** Describes a field of a state that has the wrong type or range. */
-export function slipIn(state: Omit<RaftState, 'id'>, memberCount: number): string | undefined {
-  const { isLeader, vote, log } = state;
-  const slip = (field: string, value: unknown, expected: string): string =>
-    `${jsGlue.states} returned ${returnedText(value)} as "${field}", which must be ${expected}`;
-  const isId = (id: number): boolean => Number.isInteger(id) && id < memberCount;
+/**
+ * Returns the error for an exception in our own checks. A malformed state is the likely cause, for
+ * example a bigint in a sum.
+ */
+export function blamingSlip(error: unknown, slip: string | undefined): unknown {
+  if (slip === undefined || error instanceof TestMistake) return error;
+  const effect = `That may be why the checks failed with ${errorText(error)}`;
+  return new TestMistake(`${slip}\n${effect}`, { cause: error });
+}
+
+function slipText(glue: string, field: string, value: unknown, expected: string): string {
+  return `${glue} returned ${returnedText(value)} as "${field}", which must be ${expected}`;
+}
+
+/** Describes a field that Raft's invariants read, if it has the wrong type or range. */
+export function slipInLogState(state: Omit<RaftState, 'id'>, glue: string): string | undefined {
+  const { isLeader, log } = state;
   for (const field of ['term', 'committed', 'dropped', 'applied'] as const) {
     const value = field === 'term' || field === 'committed' ? state[field] : (state[field] ?? 0);
-    if (!Number.isInteger(value) || value < 0) return slip(field, value, 'an integer from 0');
+    if (Number.isInteger(value) && value >= 0) continue;
+    return slipText(glue, field, value, 'an integer from 0');
   }
   if (!('isLeader' in state) || (isLeader && typeof isLeader !== 'boolean'))
-    return slip('isLeader', isLeader, 'a boolean');
-  if (vote && !isId(vote))
-    return slip('vote', vote, `null or a number from 0 to ${memberCount - 1}`);
-  for (const field of ['voters', 'oldVoters'] as const)
-    if (state[field]?.every(isId) === false)
-      return slip(field, state[field], `numbers from 0 to ${memberCount - 1}`);
-  const index = log.findIndex(({ term }) => !Number.isInteger(term));
-  return index < 0 ? undefined : slip(`log[${index}].term`, log[index]!.term, 'an integer');
+    return slipText(glue, 'isLeader', isLeader, 'a boolean');
+  if (typeof log?.findIndex !== 'function') return slipText(glue, 'log', log, 'a list');
+  const index = log.findIndex((entry) => !Number.isInteger(entry?.term));
+  if (index < 0) return undefined;
+  return slipText(glue, `log[${index}].term`, log[index]?.term, 'an integer');
+}
+
+/** Describes a field of a state that has the wrong type or range. */
+export function slipIn(state: Omit<RaftState, 'id'>, memberCount: number): string | undefined {
+  const { states: glue } = jsGlue;
+  const slip = slipInLogState(state, glue);
+  if (slip !== undefined) return slip;
+  const isId = (id: number): boolean => Number.isInteger(id) && id < memberCount;
+  const ids = `from 0 to ${memberCount - 1}`;
+  const { vote } = state;
+  if (vote && !isId(vote)) return slipText(glue, 'vote', vote, `null or a number ${ids}`);
+  const field = (['voters', 'oldVoters'] as const).find(
+    (name) => state[name]?.every(isId) === false,
+  );
+  return field && slipText(glue, field, state[field], `numbers ${ids}`);
 }
 
 /** Describes a field such as `votedFor`, whose name silently turns a rule off. */

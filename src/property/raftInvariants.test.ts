@@ -64,3 +64,10 @@ it('raftInvariants finds the nodes of a store that uses members, and needs some'
   await expect(linearizable({ ...test, start: cluster(() => 1) })).rejects.toThrow('two leaders');
   await expect(linearizable({ ...test, start: () => ({ get }) })).rejects.toThrow('found no nodes');
 });
+
+it('raftInvariants names "stateOf" if a malformed state breaks or violates a rule', () => {
+  const withBigint = { ...committed, committed: 1n as never };
+  expect(() => verdictOn([withBigint])).toThrow(/^"stateOf" returned 1n as "committed"/);
+  const withText = { ...follower(1, [1]), isLeader: 'follower' as never };
+  expect(verdictOn([committed, withText])).toMatch(/two leaders.* 'follower' as "isLeader"/);
+});

@@ -9,6 +9,7 @@ import { valueText } from '../history';
 import { shortened } from '../base/helpers/words';
 import type { RunView } from './invariants';
 import { Member } from './members';
+import { blamingSlip, slipInLogState } from './raftGlue';
 import type { RaftEntry, RaftState } from './raftState';
 import { TestMistake } from './testMistake';
 
@@ -52,9 +53,31 @@ export interface RaftInvariants<Node> {
  * ```
  */
 export function raftInvariants<Node>(stateOf: (node: Node) => RaftState): RaftInvariants<Node> {
+  let latest: RaftState | undefined;
+  const invariants = invariantsOfStates((node: Node) => (latest = stateOf(node)));
+  // A state is examined only after a failure, because valid tests should not pay for it.
+  const slip = (): string | undefined => latest && slipInLogState(latest, '"stateOf"');
+  const check = (store: object, run: RunView): string | true => {
+    latest = undefined;
+    let verdict: string | true;
+    try {
+      verdict = invariants(store, run);
+    } catch (error) {
+      throw blamingSlip(error, slip());
+    }
+    if (verdict === true || slip() === undefined) return verdict;
+    return `${verdict}. That may be because ${slip()}`;
+  };
+  return Object.assign(check, { marks: raftMarks });
+}
+
+/** Returns the same invariant for a caller that checks the types of the states itself. */
+export function invariantsOfStates<Node>(
+  stateOf: (node: Node) => RaftState,
+): (store: object, run: RunView) => string | true {
   // Runs never overlap, so only the current one has to be remembered.
   let observed: ObservedRun | undefined;
-  const check = (store: object, run: RunView): string | true => {
+  return (store: object, run: RunView): string | true => {
     if (observed?.run !== run)
       observed = { run, leaders: new Map(), committed: [], latest: new Map(), machines: new Map() };
     const nodes = nodesOf<Node>(store, run);
@@ -79,7 +102,6 @@ export function raftInvariants<Node>(stateOf: (node: Node) => RaftState): RaftIn
     }
     return true;
   };
-  return Object.assign(check, { marks: raftMarks });
 }
 
 function nodesOf<Node>(store: object, run: RunView): readonly Node[] {

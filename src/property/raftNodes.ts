@@ -9,6 +9,7 @@ import type { RunView } from './invariants';
 import type { FaultTarget, RaftObserver } from './memberViews';
 import { isPromise } from './methods';
 import {
+  blamingSlip,
   callGlue,
   calmViolationText,
   jsGlue,
@@ -16,7 +17,7 @@ import {
   noCampaignText,
   slipIn,
 } from './raftGlue';
-import { raftInvariants, type RaftState } from './raftInvariants';
+import { invariantsOfStates, type RaftState } from './raftInvariants';
 import { isQuorum, RaftPromises, type RaftPromise } from './raftPromises';
 import type { RequestEvent, ServingNode } from './raftState';
 import type { StoreEnvironment } from './storeEnvironment';
@@ -41,7 +42,7 @@ export interface RaftSetup {
 
 export class RaftNodes implements RaftObserver {
   private readonly promises: RaftPromises;
-  private readonly invariants = raftInvariants((state: RaftState) => state);
+  private readonly invariants = invariantsOfStates((state: RaftState) => state);
   private readonly run: RunView;
   /** The latest node of each member, even if it has just crashed. */
   private readonly nodes: unknown[] = [];
@@ -79,7 +80,8 @@ export class RaftNodes implements RaftObserver {
       ? undefined
       : callGlue(jsGlue.promises, () => setup.rules.promiseOf(message, request));
     if (promises.lacksCampaigns) world.warnings.campaigns ??= noCampaignText(jsGlue);
-    return promises.sent(from, to, promise);
+    const arrive = this.checking(() => promises.sent(from, to, promise));
+    return () => this.checking(arrive);
   }
 
   requested(id: number, f: string): (isServed: boolean) => void {
@@ -89,7 +91,7 @@ export class RaftNodes implements RaftObserver {
     events?.add('received');
     return (isServed) => {
       events?.add(isServed ? 'served' : 'rejected');
-      if (isServed) serveRead?.();
+      if (isServed && serveRead !== undefined) this.checking(serveRead);
     };
   }
 
@@ -99,7 +101,7 @@ export class RaftNodes implements RaftObserver {
 
   voters(): readonly number[] {
     const states = this.members.flatMap(({ id, isUp }) => (isUp && this.stateOf(id)) || []);
-    const [newest] = states.sort((left, right) => right.committed - left.committed);
+    const [newest] = this.checking(() => states.sort((a, b) => b.committed - a.committed));
     const voters = newest && this.promises.configurationOf(newest)[0];
     return this.members.map(({ id }) => id).filter((id) => voters?.includes(id));
   }
@@ -119,6 +121,15 @@ export class RaftNodes implements RaftObserver {
     if (!hasPromises) return;
     for (const { id, isUp } of this.members)
       if (isUp && id === (activeMember?.id ?? id)) this.observe(id);
+  }
+
+  /** Runs checks that compute with the states that the glue has returned. */
+  private checking<T>(check: () => T): T {
+    try {
+      return check();
+    } catch (error) {
+      throw blamingSlip(error, this.slip);
+    }
   }
 
   private fail(violation: string): void {
@@ -188,8 +199,10 @@ export class RaftNodes implements RaftObserver {
     const state = this.stateOf(id);
     if (state === undefined) return;
     if (state.isLeader && !promises.isLeader(id)) world.events.reportLeader(id, true);
-    const verdict = this.invariants([state], this.run);
-    if (verdict !== true) this.fail(verdict);
-    promises.observe(state);
+    this.checking(() => {
+      const verdict = this.invariants([state], this.run);
+      if (verdict !== true) this.fail(verdict);
+      promises.observe(state);
+    });
   }
 }

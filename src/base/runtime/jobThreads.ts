@@ -8,7 +8,7 @@ export interface ThreadOptions {
   /** The path of the module that responds to each job with one message, without its extension. */
   readonly module: string;
   readonly workerData?: unknown;
-  /** Abandons the running jobs, and makes the iteration throw. */
+  /** Abandons the running jobs. The iteration yields the finished ones, and then throws. */
   readonly signal?: AbortSignal;
 }
 
@@ -42,7 +42,13 @@ export async function* resultsOnThreads<Job, Result>(
     }
     while (pending.length > 0) yield await pending.shift()!;
   } catch (error) {
-    throw signal.aborted ? signal.reason : error;
+    const reason: unknown = signal.aborted ? signal.reason : error;
+    // A later job may already have finished, and its result may be a failure that must be reported.
+    ended.abort(reason);
+    for (const later of await Promise.allSettled(pending)) {
+      if (later.status === 'fulfilled') yield later.value;
+    }
+    throw reason;
   } finally {
     await Promise.all(workers.map((worker) => worker.terminate()));
   }
