@@ -8,9 +8,9 @@ const unmodelledOptions = [
   ...rangeOptionsOfType('lowerBound', 'upperBound'),
 ] as const;
 
-/** Whether the linearizability model supports the request. Transactions are always recorded. */
+/** Whether the request is recorded, which needs a linearizability model that supports it. */
 export function isRecorded({ f, value }: SimRequest): boolean {
   if (f === 'range') return unmodelledOptions.every((name) => value[name] === undefined);
   if (f === 'put') return value.ignoreValue !== true && value.ignoreLease !== true;
-  return f !== 'leaseKeepAlive' && f !== 'leaseTimeToLive';
+  return !f.startsWith('lease');
 }

@@ -2,11 +2,12 @@
  * Follows the log of a plan with `requests`, and passes each entry to the sequential model and to
  * the check of leases.
  *
- * It also completes the history. The linearizability model knows neither expiry nor puts that keep
- * a key's value or lease, so those are recorded as the revocation or the plain put that they
- * amounted to, at the moment when they were first applied.
+ * It also completes the history. The linearizability model lacks puts that keep a key's value or
+ * lease, and can only guess when a lease ended. So such a write is recorded as the plain puts and
+ * deletes that it amounted to, at the moment when it was first applied.
  */
-import { op, type Write } from '../../history';
+import type { OracleEvent } from '../../../models/oracle/naiveModel';
+import { op, type TxnOperation, type Write } from '../../history';
 import { KvError, type Applied, type Command } from '../../reference/kv';
 import type { Entry, NodeId } from '../../reference/raft/types';
 import type { SimMember } from '../cluster/simMember';
@@ -59,21 +60,24 @@ export class RequestOracle {
       this.leases.ended(request.value.lease, sent === undefined ? 'expiry' : 'revocation');
     }
     if (sent === undefined) this.world.marks.hit('lease of a user expired');
-    if (sent === undefined || !isRecorded(sent)) this.record(member, request, outcome.revision);
+    if (!isRecorded(request) && outcome.events.length > 0) this.recordChanges(member);
   }
 
-  private record(member: NodeId, request: Write, rev: number): void {
+  /** Records the changes of the newest revision as one transaction. */
+  private recordChanges(member: NodeId): void {
     const { recorder } = this.world;
-    const plain = request.f === 'put' ? this.plainPutOf(request.key) : request;
-    const id = recorder.invoke({ process: this.newProcess(), member: `n${member}`, ...plain });
-    recorder.complete(id, { type: 'ok', value: {}, rev });
+    const { events, revision } = this.model.newest;
+    const changes = events[revision]!;
+    const txn = op.txn({ success: changes.map(plainWriteOf) });
+    const results = changes.map(({ type }) => (type === 'put' ? {} : { deleted: 1 }));
+    const id = recorder.invoke({ process: this.newProcess(), member: `n${member}`, ...txn });
+    recorder.complete(id, { type: 'ok', value: { succeeded: true, results }, rev: revision });
   }
+}
 
-  /** Returns a put that gives a key the value and lease that it has now. */
-  private plainPutOf(key: string): Write {
-    const { value = '', lease } = this.model.newest.current.find((kv) => kv.key === key) ?? {};
-    return op.put(key, value, lease === undefined ? {} : { lease });
-  }
+function plainWriteOf({ type, kv: { key, value, lease } }: OracleEvent): TxnOperation {
+  if (type === 'delete') return op.delete(key);
+  return op.put(key, value, lease === undefined ? {} : { lease });
 }
 
 /** Returns the request that a command of the leader itself amounts to, if it ends a lease. */

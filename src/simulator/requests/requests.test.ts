@@ -1,4 +1,5 @@
 /** Each check of planned requests passes the reference store, and fails it with a planted bug. */
+import { op } from '../../history';
 import { Lessor, StateMachine, WatchHub } from '../../reference/kv';
 import { WriteSet } from '../../reference/kv/writeSet';
 import { calmOptions, simulate, type SimPlan } from '..';
@@ -109,13 +110,12 @@ it.each(bugs)('the simulator notices %s', (_, calls, plant, invariant, details) 
   expect(failure?.details).toMatch(details);
 });
 
-it('an expiry is recorded as a revocation, and a put that keeps its value as a plain one', () => {
+it('the history has the changes of an expiry, and of a put that keeps its value', () => {
   const { history } = simulate(planOf([grant, put, { ...put, lease: 1, ignoreValue: true }]));
   const writes = history.operations.filter(({ f, key }) => f !== 'range' && key !== 'k1000000');
-  expect(writes.map(({ f, input }) => [f, input])).toEqual([
-    ['leaseGrant', { lease: '1', ttlSeconds: 2 }],
-    ['put', { value: '1' }],
-    ['put', { value: '1', lease: '1' }],
-    ['leaseRevoke', { lease: '1' }],
+  expect(writes.map(({ input }) => input)).toEqual([
+    { value: '1' },
+    op.txn({ success: [op.put('k0', '1', { lease: '1' })] }).value,
+    op.txn({ success: [op.delete('k0')] }).value,
   ]);
 });
