@@ -164,6 +164,19 @@ describe('lease handling on the leader', () => {
     expect(member.commands()).toMatchObject([proposal, { checkpoints: [next] }]);
   });
 
+  it('proposes no expiry or checkpoint that could hit a later lease with the same id', () => {
+    const member = new LeaseMember();
+    member.lead(2);
+    for (const id of [5n, 6n]) member.grant(id, 1);
+    for (const id of [7n, 8n]) member.grant(id, 60);
+    member.unappliedRevocations.add(5n).add(7n);
+    member.advance(1_000);
+    expect(member.commands()).toEqual([revoke(6n)]);
+    member.apply(member.proposed.shift()!.command);
+    member.advance(CHECKPOINT_MS);
+    expect(member.commands()).toMatchObject([{ checkpoints: [{ id: 8n }] }]);
+  });
+
   it("clears a lease's TTL checkpoint in the log before it acknowledges a renewal", () => {
     const member = new LeaseMember();
     member.lead(2);

@@ -12,7 +12,7 @@
  * - time during which the leader was paused is added to the deadlines, as it received no renewals.
  */
 import { Lessor, type Applied, type Command, type LeaseId, type StateMachine } from '../../kv';
-import { withoutLogin, KvError } from '../../kv/types';
+import { withoutLogin, KvError, type LeaseCheckpoint } from '../../kv/types';
 import type { NodeId, Term } from '../../raft/types';
 import type { Runtime } from '../../../base/runtime/runtime';
 import type { LeaseResponse, LeaseRequest } from '../../transport/transport';
@@ -222,30 +222,47 @@ export class Leases {
   }
 
   /**
-   * A revocation names only an id. If it followed an earlier one in the log, it could end a lease
-   * that was granted with that id in between. So it is left out if the log already has one, and
-   * is appended before any other proposal can come between that check and the append.
+   * Lets `propose` act on those of the leases that the log does not revoke yet.
+   *
+   * A command names a lease only by its id. After a revocation, it could hit a lease that was
+   * granted with that id in between. Proposals are flushed on both sides, so that no other one
+   * comes between this check of the log and the command.
    */
-  private revokeExpired(nowMs: number): void {
-    const term = this.trackingTerm;
-    const expired = this.lessor.expired(nowMs, REVOCATIONS_MAX - this.pendingRevokes);
-    if (expired.length === 0) return;
+  private proposeAbout<Lease extends { readonly id: LeaseId }>(
+    leases: readonly Lease[],
+    propose: (unrevoked: readonly Lease[]) => void,
+  ): void {
+    if (leases.length === 0) return;
     this.member.flushProposals();
     const beingRevoked = this.member.unappliedRevocations();
-    for (const id of expired) {
-      if (beingRevoked.has(id)) continue;
+    const unrevoked = leases.filter(({ id }) => !beingRevoked.has(id));
+    if (unrevoked.length > 0) propose(unrevoked);
+    this.member.flushProposals();
+  }
+
+  private revokeExpired(nowMs: number): void {
+    const ids = this.lessor.expired(nowMs, REVOCATIONS_MAX - this.pendingRevokes);
+    const expired = ids.map((id) => ({ id }));
+    this.proposeAbout(expired, (leases) => this.proposeRevocations(leases));
+  }
+
+  private proposeRevocations(leases: readonly { readonly id: LeaseId }[]): void {
+    const term = this.trackingTerm;
+    for (const { id } of leases) {
       this.pendingRevokes++;
       this.member.propose({ kind: 'leaseRevoke', id }, term, () => {
         if (term === this.trackingTerm) this.pendingRevokes--;
       });
     }
-    this.member.flushProposals();
   }
 
   private writeCheckpoint(nowMs: number): void {
     if (this.isCheckpointPending) return;
-    const checkpoints = this.lessor.dueCheckpoints(nowMs, CHECKPOINTS_MAX);
-    if (checkpoints.length === 0) return;
+    const due = this.lessor.dueCheckpoints(nowMs, CHECKPOINTS_MAX);
+    this.proposeAbout(due, (checkpoints) => this.proposeCheckpoints(checkpoints));
+  }
+
+  private proposeCheckpoints(checkpoints: readonly LeaseCheckpoint[]): void {
     const term = this.trackingTerm;
     const previousIds = this.checkpointing;
     this.isCheckpointPending = true;

@@ -27,6 +27,7 @@ export class LeaseMember {
   readonly node = { role: 'follower', term: 1, leader: 0 };
   readonly proposed: Proposal[] = [];
   readonly sent: (LeaseRequest | LeaseResponse)[] = [];
+  readonly unappliedRevocations = new Set<bigint>();
   barriers: ((outcome: BarrierOutcome) => void)[] = [];
   readonly leases: Leases;
   private index = 0;
@@ -46,7 +47,7 @@ export class LeaseMember {
       runtime: this.runtime,
       propose: (command, term, done) => this.proposed.push({ command, term, done }),
       flushProposals: () => undefined,
-      unappliedRevocations: () => new Set(),
+      unappliedRevocations: () => this.unappliedRevocations,
       readBarrier: (done) => this.barriers.push(done),
       send: (message) => this.sent.push(message),
     });
