@@ -24,7 +24,7 @@ export function newKey(): string {
 
 export class Port implements Disposable {
   readonly client: RawClient;
-  private readonly lasting = new Map<string, { port: Port; stream: RawStream }>();
+  private readonly lasting = new Map<string, RawStream>();
 
   constructor(
     readonly stage: Stage,
@@ -33,19 +33,16 @@ export class Port implements Disposable {
     this.client = new RawClient(url, stage.cluster.access.tls);
   }
 
-  /**
-   * Returns the stream of this name, which stays open, since closing it would free what it has
-   * leaked. It has its own connection, as a server may close one that has many cancellations.
-   */
+  /** Returns the stream of this name. It stays open, as closing it would free what it leaked. */
   async lastingStream(
     name: string,
     rpc: string,
     prepare?: (stream: RawStream) => Promise<unknown>,
   ): Promise<RawStream> {
-    const { port = new Port(this.stage, this.url), stream: old } = this.lasting.get(name) ?? {};
+    const old = this.lasting.get(name);
     if (old?.hasEnded === false) return old;
-    const stream = port.open(rpc, undefined, HOUR_MS);
-    this.lasting.set(name, { port, stream });
+    const stream = this.open(rpc, undefined, HOUR_MS);
+    this.lasting.set(name, stream);
     await prepare?.(stream);
     return stream;
   }
@@ -91,7 +88,6 @@ export class Port implements Disposable {
 
   [Symbol.dispose](): void {
     this.client[Symbol.dispose]();
-    for (const { port } of this.lasting.values()) port[Symbol.dispose]();
   }
 }
 

@@ -6,7 +6,6 @@ import { createServer as createHttpServer, type RequestListener } from 'node:htt
 import type { Socket } from 'node:net';
 import {
   Server,
-  ServerCredentials,
   type ServerOptions,
   type ServiceDefinition,
   type UntypedServiceImplementation,
@@ -31,6 +30,7 @@ import {
 } from './clientPort';
 import { clusterHandlers } from './clusterService';
 import { electionHandlers } from './electionService';
+import { connectionTakerOf } from './grpcConnections';
 import { KeyQueue } from './keyQueue';
 import { kvHandlers, kvMethods } from './kvService';
 import { leaseHandlers } from './leaseService';
@@ -130,12 +130,12 @@ export async function startGrpcServer(
   addService(ElectionService, electionHandlers(context, queue, waiting));
   try {
     const http = plainHttp(options.http ?? notFound);
-    const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
+    const takeConnection = connectionTakerOf(server);
     const connections = new Connections();
     const handlers = {
       grpc: (socket: Socket): void => {
         connections.add(socket);
-        injector.injectConnection(socket);
+        takeConnection(socket);
       },
       http: (socket: Socket): void => http.take(socket),
     };

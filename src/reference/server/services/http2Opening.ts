@@ -10,12 +10,10 @@
  * from here. Invariant: the bytes handed over look like a fresh connection; in particular, they
  * omit the client's acknowledgement of those SETTINGS.
  */
+import { FRAME_HEAD_BYTES, FrameType, PREFACE_BYTES } from './http2Frames';
 
-const PREFACE_BYTES = 24;
-const FRAME_HEAD_BYTES = 9;
 /** The largest HTTP/2 frame that a client may send before SETTINGS allow larger ones. */
 const FRAME_BYTES_MAX = 16_384;
-const FrameType = { headers: 1, settings: 4, ping: 6 } as const;
 const Flag = { ack: 0x1, endHeaders: 0x4, padded: 0x8, priority: 0x20 } as const;
 /** Index of `:authority` in the static table of HPACK. */
 const AUTHORITY_INDEX = 1;
