@@ -8,10 +8,12 @@ import { runtime, store } from './testing/store';
 // Frequent snapshots let the members truncate their logs to the last 5,000 entries.
 const options = { ...store, flags: ['--snapshot-count', 200], healLimitMs: 120_000 };
 const valueBytes = 256 * KIB;
+// Faults make memory rise and fall, so the limit decides if the samples show no clear trend.
+const memoryLimit = { memoryBytesMax: 192 * MIB, allowUnclearMemoryTrend: true };
 
 test(
-  `no member uses more than 192 MiB while a follower is slow, paused or cut off ${runtime}`,
-  withCluster({ ...options, memoryBytesMax: 192 * MIB }, async (cluster) => {
+  `memory and disk stay bounded while a follower is slow, paused or cut off ${runtime}`,
+  withCluster({ ...options, ...memoryLimit }, async (cluster) => {
     // Ten clients read, write and compare-and-set on all members until `toHold` stops them.
     const clients = cluster.clients('register', { pauseMs: 100 });
     const slow = cluster.control.capabilities.has('bandwidth')
@@ -23,6 +25,8 @@ test(
       const lagging = await cluster.during(fault, async ([follower]) => {
         // A member that holds these 192 MiB in a cache or a queue exceeds the limit.
         await cluster.write({ count: 768, valueBytes, compactBytes: 32 * MIB });
+        // The disk holds the catch-up window of 256 MiB, and not all 576 MiB of the three rounds.
+        await cluster.boundedDisk(512 * MIB);
         if (fault === cutOff) await cluster.write(() => cluster.needsSnapshot(follower));
         return follower;
       });

@@ -44,7 +44,7 @@ export interface ChaosMatchers {
    *
    * On the cluster, it checks recovery and the memory limit. With etcd's API, it also checks that
    * the members' hashes match and that each bulk write was applied once. Memory growth is checked
-   * once 384 MiB have been written; after a fault, an unclear trend is ignored.
+   * once 384 MiB have been written; an unclear trend fails unless the test allows it.
    */
   toHold(rules?: Rules): Promise<void>;
 }

@@ -6,6 +6,7 @@ import { inspect } from 'node:util';
 
 import type { MemberInfo } from '../cluster/targets/addresses';
 import { MEMORY_UNMEASURABLE_REASON } from '../stage/checks/memory';
+import { diskCap } from '../stage/disk';
 import type { Fault } from '../cluster/faults/fault';
 import { healEverything, healLinks } from '../cluster/faults/healing';
 import type { Random } from '../time/random';
@@ -50,6 +51,21 @@ export interface TestClients {
   history(): History;
 }
 
+/** What `toHold` demands of the members' memory. */
+export interface MemoryLimits {
+  /**
+   * Anonymous memory per member above which `toHold` and `boundedMemory` fail. Default 1 GiB
+   * (reference store: 256 MiB).
+   */
+  readonly memoryBytesMax?: number;
+  /**
+   * Lets `toHold` pass if the samples cannot tell whether memory grows. Default false.
+   *
+   * Faults make memory rise and fall. Clear growth and `memoryBytesMax` still fail the test.
+   */
+  readonly allowUnclearMemoryTrend?: boolean;
+}
+
 const clientsSchema: Schema<ClientsOptions> = {
   clients: 'a positive integer',
   pauseMs: 'a number of 0 or more',
@@ -84,10 +100,10 @@ export class TestCluster {
 
   constructor(
     state: TestState,
-    memoryBytesMax: number | undefined,
-    private readonly store: StoreOptions,
+    private readonly store: StoreOptions & MemoryLimits,
   ) {
     const { stage } = state;
+    const { memoryBytesMax, allowUnclearMemoryTrend: allowsUnclearTrend = false } = store;
     this.memoryCap = memoryBytesMax ? { bytesMax: memoryBytesMax } : {};
     this.state = state;
     this.stage = stage;
@@ -96,7 +112,7 @@ export class TestCluster {
       name: stage.options.name,
       history: () => stage.recorder.history(),
       properties: async () => {
-        const results = await stage.properties(this.memoryCap);
+        const results = await stage.properties({ ...this.memoryCap, allowsUnclearTrend });
         const hasFailed = results.some(({ verdict }) => verdict === 'fail');
         const bulk = hasFailed ? [] : await checkBulkWrites(stage);
         const hasHashes = stage.cluster.capabilities.has('hash') && stage.names.length > 1;
@@ -312,6 +328,15 @@ export class TestCluster {
     if (results.every(({ verdict }) => verdict === 'skipped'))
       throw new MachineLimit(MEMORY_UNMEASURABLE_REASON);
     await this.assertPassed('memory', results);
+  }
+
+  /** Throws if the data directory of a member takes more than `bytesMax` of its disk right now. */
+  async boundedDisk(bytesMax: number): Promise<void> {
+    checkOptions('boundedDisk', { bytesMax }, { bytesMax: 'a positive integer' }, ['bytesMax']);
+    const { stage, state } = this;
+    state.vacuity.hasOwnAssertions = true;
+    const measure = () => diskCap(stage.cluster, stage.names, bytesMax);
+    await this.assertPassed('disk', [await state.step('boundedDisk()', measure)]);
   }
 
   /**

@@ -32,11 +32,11 @@ import {
 import { explainMistake, isSkip } from './skips';
 import { validateStoreOptions, storeSchema, buildTestTarget, type StoreOptions } from './store';
 import { SweepFailure } from './sweep/failures';
-import { TestCluster } from './testCluster';
+import { TestCluster, type MemoryLimits } from './testCluster';
 import { TestState } from './testState';
 import { checkAfterFailure, checkAtEnd } from './uncheckedClients';
 
-export interface ClusterOptions extends StoreOptions {
+export interface ClusterOptions extends StoreOptions, MemoryLimits {
   /**
    * Seed for requests and fault targets; it does not reproduce timing. Default: `CRUCIBLE_SEED`, or
    * random.
@@ -51,11 +51,6 @@ export interface ClusterOptions extends StoreOptions {
   readonly healLimitMs?: number;
   /** Time limit for checking one history. Default 60,000. */
   readonly checkLimitMs?: number;
-  /**
-   * Anonymous memory per member above which `toHold` and `boundedMemory` fail. Default 1 GiB
-   * (reference store: 256 MiB).
-   */
-  readonly memoryBytesMax?: number;
   /** Says that the test has assertions that its runner does not count. Default false. */
   readonly ownAssertions?: boolean;
 }
@@ -67,6 +62,7 @@ const schema: Schema<ClusterOptions> = {
   healLimitMs: 'a positive integer',
   checkLimitMs: 'a positive integer',
   memoryBytesMax: 'a positive integer',
+  allowUnclearMemoryTrend: 'a boolean',
   ownAssertions: 'a boolean',
 };
 
@@ -180,7 +176,7 @@ class TestRun {
       state.step('the final check of the clients', () => checkAtEnd(state, isSkipped));
     const runBody = async (): Promise<void> => {
       try {
-        const cluster = new TestCluster(state, options.memoryBytesMax, options);
+        const cluster = new TestCluster(state, options);
         await state.vacuity.observe(() => body(cluster), runner.assertionCount);
         await state.conclude();
       } catch (error) {

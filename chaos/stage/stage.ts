@@ -46,6 +46,8 @@ import { StageFaults } from './stageFaults';
 import { Writer, type WriteOptions } from './writer';
 
 const EXIT_POLL_MS = 250;
+const TREND_ADVICE =
+  'Write more, or set allowUnclearMemoryTrend to leave the verdict to memoryBytesMax';
 
 export class Stage extends Session implements AsyncDisposable {
   declare restartCheck: RestartCheck | undefined;
@@ -176,7 +178,9 @@ export class Stage extends Session implements AsyncDisposable {
   }
 
   /** Runs the checks that apply to any cluster after any script. */
-  async properties({ bytesMax = memoryBytesMax(this) } = {}): Promise<readonly CheckResult[]> {
+  async properties({ bytesMax = memoryBytesMax(this), allowsUnclearTrend = false } = {}): Promise<
+    readonly CheckResult[]
+  > {
     const { writer, faults, cluster } = this;
     if (faults.faultedMembers.length > 0)
       throw new Error('check the cluster after during(), not inside');
@@ -191,8 +195,12 @@ export class Stage extends Session implements AsyncDisposable {
       ...(isComparable ? [await checkSameState(this)] : []),
       ...markOutageSymptoms(scriptChecks, isDownAfterCrash(cluster)),
       memoryCap(this.sampler.series(), bytesMax, await this.excess),
-      // Faults make memory rise and fall, so an unclear trend leaves the verdict to the cap.
-      ...growth.filter(({ verdict }) => verdict !== 'unknown' || faults.count === 0),
+      ...growth.flatMap((result) => {
+        if (result.verdict !== 'unknown') return [result];
+        return allowsUnclearTrend
+          ? []
+          : [{ ...result, reason: `${result.reason}. ${TREND_ADVICE}` }];
+      }),
     ]);
   }
 

@@ -65,7 +65,7 @@ test.each([
 });
 
 test('kill.chaos.ts detects a member that skips a log entry after a restart', async () => {
-  const output = await failureOn('skipsEntryAfterRestart', 'chaos/kill.chaos.ts');
+  const output = await failureOn('skipsEntryAfterRestart', 'chaos/kill.chaos.ts', '-t', 'killed');
   expect(output).toMatch(/^\s+> \d+ \|\s+await expect\(clients\)\.toHold\(\)/m);
   expect(output).toMatch(/^\s+counterexample$/m);
 });
@@ -82,10 +82,16 @@ function lagDetects(defect: string, title: string, cause: RegExp): void {
 lagDetects('neverSendsSnapshots', 'recovers', /m\d to log that a snapshot is arriving/);
 
 if (hasProc()) {
+  test('kill.chaos.ts detects a log that is never synced, which no kill can show', async () => {
+    const output = await failureOn('neverSyncsLog', 'chaos/kill.chaos.ts', '--verbose');
+    expect(output).toMatch(/✓ .* is killed/);
+    expect(output).toMatch(/✕ .* loses power/);
+  });
   lagDetects('doesNotClaimSnapshot', 'recovers', /m\d crashed/);
   lagDetects('damagesValuesOfSnapshot', 'recovers', /m\d has large\/0 .* where m\d has/);
   lagDetects('ignoresLeasesOfSnapshot', 'recovers', /the leader m\d to expire a lease/);
   lagDetects('buffersWholeSnapshot', 'recovers', /m\d, a follower, reached \d+ MiB/);
+  lagDetects('keepsLogByEntries', 'slow', /exceeded its limit of disk space/);
   lagDetects('cachesLogByEntries', 'slow', /reached \d+ MiB of memory during "1000 kB\/s/);
   lagDetects('queuesWithoutLimit', 'slow', /m\d, the leader, reached \d+ MiB of memory during/);
   beyondSample(test)(
@@ -114,7 +120,7 @@ describe('without a Docker engine', () => {
   beyondSample(it)('the chaos tests fall back to local processes and print a notice', async () => {
     const { code, output } = await runJest(argv, { ...noEngine, CHAOS_RUNTIME: '' });
     expect(output).toMatch(/Running reference on local processes, not in containers, because /);
-    expect(output).toContain('1 passed, 1 total');
+    expect(output).toMatch(/^Tests: .*passed, 2 total/m);
     expect(code).toBe(0);
   });
 

@@ -36,6 +36,16 @@ const defects = {
       return isSkipped;
     });
   },
+  neverSyncsLog() {
+    classOf('storage/logStore', 'LogStore').sync = (done) => void setImmediate(done);
+  },
+  keepsLogByEntries() {
+    const log = classOf('storage/logStore', 'LogStore');
+    const { windowStart } = log;
+    log.windowStart = function (entries) {
+      return windowStart.call(this, entries, Infinity);
+    };
+  },
   neverSendsSnapshots() {
     classOf('member/snapshots/snapshotSender', 'SnapshotSender').start = () => undefined;
   },

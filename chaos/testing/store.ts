@@ -26,5 +26,16 @@ export const store: ClusterOptions = storeOf(
   CHAOS_RUNTIME === 'container',
 );
 
-/** Ends the title of each test, so that its result says what has run the members. */
-export const runtime: string = store.image ? '(Testcontainers)' : '(local processes)';
+/**
+ * The same store for power failures, which containers cannot have. The reference store therefore
+ * runs as local processes. Any other image stays one, and its test is skipped with that reason.
+ */
+export const storeWithPower: ClusterOptions =
+  store.image === REFERENCE_IMAGE ? { fileCalls: true } : { ...store, fileCalls: true };
+
+/** Ends the title of a test, so that its result says what has run the members. */
+export function runtimeOf({ image }: ClusterOptions): string {
+  return image ? '(Testcontainers)' : '(local processes)';
+}
+
+export const runtime: string = runtimeOf(store);

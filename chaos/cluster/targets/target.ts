@@ -328,6 +328,8 @@ export interface RunningCluster extends AsyncDisposable {
   mendAll(): Promise<void>;
   /** The disk of a member; needs the capability `disk`. */
   disk(name: string): MemberDisk;
+  /** Returns the disk space that a member's data takes, if this run has started the member. */
+  dataBytes?(name: string): Promise<number | undefined>;
   /** Sets the resource limits of a running member. An empty object removes all limits. */
   limit(name: string, limits: MemberLimits): Promise<void>;
   /** Offsets a member's wall clock from the real time. */

@@ -42,6 +42,10 @@ export class RunningContainerCluster extends RunningMembers<PlacedContainer> {
     await unit.limitCpus(cpus);
   }
 
+  dataBytes(name: string): Promise<number | undefined> {
+    return this.memberNamed(name).unit.writtenBytes();
+  }
+
   /** Discards the container, which holds all of the member's data. */
   async wipe(name: string): Promise<void> {
     await this.memberNamed(name).unit.discard();

@@ -120,6 +120,17 @@ export class MemberContainer extends MemberUnit {
     await this.call('limit', this.container!.update({ CpuPeriod, CpuQuota }));
   }
 
+  /** Returns the size of the files that the container has written, if the engine reports it. */
+  async writtenBytes(): Promise<number | undefined> {
+    const request = this.container?.inspect({ size: true } as object);
+    const details = await withTimeout(
+      CALL_LIMIT_MS,
+      `the size of ${this.name}`,
+      Promise.resolve(request),
+    );
+    return (details as { readonly SizeRw?: number } | undefined)?.SizeRw;
+  }
+
   /** Removes the stopped container with all its data. `start` then creates a new one. */
   async discard(): Promise<void> {
     this.assertState('discard', 'down');

@@ -22,6 +22,7 @@ import { ProcessLimits } from './limits';
 import type { LoopDisk } from './loopDisk';
 import type { MemberProcess } from './memberProcess';
 import type { PeerProxies } from '../network/peerProxies';
+import { usedBytes } from './usedBytes';
 import { RunningMembers, type PlacedMember, type ClusterParts } from '../runningMembers';
 import type { RunningVersions } from '../runningVersions';
 
@@ -141,6 +142,10 @@ export class RunningProcessCluster extends RunningMembers<PlacedProcess> {
   program(name: string): Pick<MemberProcess, 'command' | 'argv'> {
     const { command, argv } = this.memberNamed(name).unit;
     return { command, argv };
+  }
+
+  dataBytes(name: string): Promise<number> {
+    return usedBytes(this.memberNamed(name).dataDirectory);
   }
 
   dataDirectory(name: string): string {
