@@ -314,7 +314,9 @@ export class LivenessPhase {
   private leasesExpire(): boolean {
     const { world, clients } = this.parts;
     const wait = new ExpiryWait(world, clients, clients.oracle!.leases);
-    return this.converge(() => wait.isOver());
+    const missing = (): string =>
+      `no leader stays until the leases expire (${this.describeStates()})`;
+    return this.converge(() => wait.isOver(), missing);
   }
 
   /** Transfers leadership to `transferee`, retrying as an operator would. */

@@ -112,7 +112,9 @@ export class SimWorld implements SimCluster, NetworkObserver {
       keepsReferences: true,
       meta: { name: `simulation ${plan.seed}` },
     });
-    this.streams = new Streams(plan.seed);
+    this.streams = new Streams(
+      plan.timing === undefined ? plan.seed : `${plan.seed}#${plan.timing}`,
+    );
     // The run is the same either way, but sharing would hide a member that computes a different
     // result. So one seed in eight shares nothing, and also encodes its messages to bytes.
     const shares = sharesApplyCache ?? this.streams.get('shared work').below(8) !== 0;

@@ -2,9 +2,10 @@
  * Shrinks a failing plan by removing faults, operations and non-default options while the same
  * invariant still fails (delta debugging, Zeller and Hildebrandt 2002).
  *
- * The seed never changes. Each subsystem has its own random stream, so a plan without a fault runs
- * identically up to that fault. The result still fails even if shrinking stops early.
+ * Each subsystem has its own random stream, so a plan without a fault runs identically up to that
+ * fault. The result still fails even if shrinking stops early.
  */
+import { sum } from '../../base/helpers/lists';
 import {
   calmOptions,
   finalSteps,
@@ -49,6 +50,10 @@ const lists = [
 type ListName = (typeof lists)[number];
 type StepOf<List extends ListName> = NonNullable<SimPlan[List]>[number];
 
+/** Other delays are tried for each step of a plan that is this short, and this many times. */
+const RETIMED_STEPS_MAX = 60;
+const TIMINGS = 12;
+
 const requestGroups: readonly ((request: PlannedRequest) => unknown)[] = [
   ({ call }) => call.f,
   ({ call }) => ('lease' in call ? call.lease : undefined),
@@ -77,12 +82,13 @@ class SimPlanShrinker {
       this.simplifyLivenessPhase();
       for (const list of lists) this.shrinkList(list);
       this.resetOptions();
+      this.snapshotSooner();
       this.simplifySteps('faults', simplerFaults);
       this.simplifySteps('requests', simplerRequests);
       this.simplifySteps('watchers', simplerWatchers);
       this.joinClients('operations');
       this.joinClients('requests');
-      if (this.best === previous) break;
+      if (this.best === previous && !this.removeWithOtherTiming()) break;
     }
     return { plan: this.best, runs: this.runs, complete: !this.outOfTime };
   }
@@ -205,6 +211,16 @@ class SimPlanShrinker {
     }
   }
 
+  /** A failure that needs a snapshot needs fewer writes if the members take one sooner. */
+  private snapshotSooner(): void {
+    for (const field of ['catchUpEntries', 'snapshotEntries'] as const) {
+      const { member } = this.best.options;
+      const entries = member[field];
+      if (entries === undefined) continue;
+      this.tryOptions({ member: { ...member, [field]: Math.ceil(entries / 2) } });
+    }
+  }
+
   private tryOptions(change: Partial<SimulationOptions>): void {
     this.attempt({ ...this.best, options: { ...this.best.options, ...change } });
   }
@@ -221,6 +237,24 @@ class SimPlanShrinker {
       );
       if (!isSimplified) at++;
     }
+  }
+
+  /**
+   * Removing a step shifts the random delays of the later ones, so a step may seem necessary only
+   * for that. It is not, if the plan fails without it under other delays.
+   */
+  private removeWithOtherTiming(): boolean {
+    const previous = this.best;
+    if (sum(lists.map((list) => previous[list]?.length ?? 0)) > RETIMED_STEPS_MAX) return false;
+    for (const list of lists) {
+      for (let at = (this.best[list]?.length ?? 0) - 1; at >= 0; at--) {
+        const without = { ...this.best, [list]: this.best[list]!.toSpliced(at, 1) };
+        for (let timing = 1; timing <= TIMINGS; timing++) {
+          if (this.attempt({ ...without, timing })) break;
+        }
+      }
+    }
+    return this.best !== previous;
   }
 
   /** Some operations only delay others. One client that never pauses needs none of those. */

@@ -125,6 +125,8 @@ export interface SimulationOptions {
 export interface SimPlan {
   /** Seed of the random streams for the network, disks, clocks and members. */
   readonly seed: string;
+  /** Gives those streams other numbers. Shrinking sets it if that makes a step unnecessary. */
+  readonly timing?: number;
   readonly members: number;
   readonly options: SimulationOptions;
   readonly faults: readonly SimFault[];

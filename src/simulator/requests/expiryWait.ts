@@ -30,6 +30,8 @@ export class ExpiryWait {
     const nowMs = scheduler.nowUs / 1000;
     // A new leader gives each lease its whole TTL again.
     if (leader.now.term !== this.term) {
+      // Without check-quorum, a removed member may depose leaders forever, and so renew all leases.
+      if (this.term !== 0 && plan.options.member.checkQuorum === false) return true;
       [this.term, this.termBeganMs] = [leader.now.term, nowMs];
       this.askForTimesLeft(leader.id);
     }
