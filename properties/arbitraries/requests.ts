@@ -15,7 +15,8 @@ import type {
 } from '../../src/simulator/plan/requests';
 
 /** The keys sort as k0, k1, k10, k2, so one is a prefix of the next. */
-const key = fc.constantFrom(0, 1, 10, 2);
+const allKeys = [0, 1, 10, 2];
+const key = fc.constantFrom(...allKeys);
 const lease = fc.constantFrom(1, 2, 3);
 /** Most revisions are recent ones. The others may be compacted, or lie in the future. */
 const revision = fc.constantFrom(0, -1, -1, -2, -3, -5, -12, 1);
@@ -87,6 +88,18 @@ function txnOf(operation: fc.Arbitrary<PlannedTxnOperation>, maxLength: number) 
   return call('txn', fc.record({ compare: compares, success: branch, failure: branch }));
 }
 
+/** Random operations often write a key twice and are rejected, so these write distinct keys. */
+const writesThenReads = fc
+  .tuple(
+    fc.shuffledSubarray(allKeys, { minLength: 1 }),
+    fc.array(fc.constantFrom('put', 'put', 'delete'), { minLength: 4, maxLength: 4 }),
+    fc.array(range, { minLength: 1, maxLength: 3 }),
+  )
+  .map(([written, kinds, reads]): PlannedCall => {
+    const writes = written.map((one, at) => ({ f: kinds[at]!, key: one }));
+    return { f: 'txn', compare: [], success: [...writes, ...reads], failure: [] };
+  });
+
 function transactions(put: fc.Arbitrary<PlannedTxnOperation>): fc.Arbitrary<PlannedCall> {
   const leaf = weighted<PlannedTxnOperation>([3, range], [3, put], [1, remove]);
   return txnOf(weighted([8, leaf], [1, txnOf(leaf, 2)]), 4);
@@ -105,6 +118,7 @@ const leaseCalls = weighted<PlannedCall>(
 /** The calls that a plan may leave out, with their weights. */
 const features: readonly (readonly [number, fc.Arbitrary<PlannedCall>])[] = [
   [4, transactions(plainPut)],
+  [2, writesThenReads],
   [6, leaseCalls],
   [1, call('leaseRevoke', fc.record({ lease }))],
   [1, remove],
