@@ -135,7 +135,7 @@ describe('test runs stored by earlier versions', () => {
     expect(checked.verdict).toBe('ok');
     // This version's run has one workload, which is reported without a list of histories.
     if (version === 'f76bb513') expect(checked).toMatchObject({ operations: 1170 });
-    else if (['c5da816a', '7bf058ca', '704baa3e', '906cbd41'].includes(version))
+    else if (['c5da816a', '7bf058ca', '704baa3e', '906cbd41', '026c7f35'].includes(version))
       expect(checked.histories).toHaveLength(3);
     else {
       const workloads = ['register', 'kv', 'txn', 'compaction', 'coordination'];
@@ -163,6 +163,14 @@ describe('test runs stored by earlier versions', () => {
     runCli('report', '--exit-code', directory);
     expect(readFileSync(join(directory, 'summary.md'), 'utf8')).toMatch(/\b25 (?:checks )?passed/);
     expect(readFileSync(join(directory, 'index.html'), 'utf8')).toContain('20 keys at revision 21');
+  });
+
+  it('include the folder of a nightly job, whose report is still green', () => {
+    unpack('026c7f35', 'nights.tgz', scratch);
+    const nights = join(scratch, 'nights');
+    rmSync(join(nights, 'index.html'));
+    runCli('report', '--exit-code', nights);
+    expect(readFileSync(join(nights, 'index.html'), 'utf8')).toContain('2027-01-04');
   });
 
   it('appear together in one nightly report', () => {

@@ -45,6 +45,7 @@ it.each([
   ['704baa3e', 36],
   ['906cbd41', 37],
   ['e337b1ab', 11],
+  ['026c7f35', 8],
 ])('the known.yaml of %s keeps its %i entries', (version, count) => {
   const known = parseKnownFailures(readFileSync(storedBy(version, 'known.yaml'), 'utf8'));
   expect(known).toHaveLength(count);

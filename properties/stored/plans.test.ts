@@ -3,6 +3,8 @@ import { join } from 'node:path';
 
 import { readProgress } from '../../chaos/api/sweep/progressFile';
 import { parsePlan, readPlan } from '../../chaos/plans/format/planFile';
+import { simulate } from '../../src/simulator';
+import { loadFailure } from '../../src/simulator/sweep/failure';
 import { storedBy } from './testing/versions';
 
 it('the saved situation of bbba896a opens as a plan, with its blocks expanded', () => {
@@ -21,6 +23,7 @@ it('the accepted plan of 519b2a73 keeps its trigger and its harm', () => {
 it.each([
   ['704baa3e', 10],
   ['906cbd41', 8],
+  ['026c7f35', 6],
 ])('the accepted plans of %s open, with their signatures', (version, count) => {
   const folder = storedBy(version, 'known.plans');
   const plans = readdirSync(folder).map((name) =>
@@ -48,4 +51,11 @@ it('the plans of e1998b09 keep their comparison and their past', () => {
 it('the basic situation of 7ae3b7fe keeps its condition and its optional requests', () => {
   const { steps } = readPlan(storedBy('7ae3b7fe', 'basic.json'));
   expect(steps.slice(0, 2)).toMatchObject([{ tests: 'several members' }, { isOptional: true }]);
+});
+
+it('the simulated failure of 629ece8c keeps its requests and its watcher, and runs', () => {
+  const { plan } = loadFailure(storedBy('629ece8c', 'replay.json'));
+  expect([plan.requests?.length, plan.watchers?.length]).toEqual([4, 1]);
+  expect(plan.skipped).toContain('healing');
+  expect(simulate(plan).violation).toBeUndefined();
 });

@@ -50,6 +50,11 @@ it('the record of 906cbd41 opens whole, and its rows are compared with those of 
   expect(rowsPart.fromOlder!(record)?.facts.size).toBeGreaterThan(0);
 });
 
+it('the record of 026c7f35 opens, and is written back as it was', () => {
+  const stored = readFileSync(storedBy('026c7f35', 'known.records/kine.kubernetes.jsonl'), 'utf8');
+  expect(recordText(parseRecord(stored))).toBe(stored);
+});
+
 it('the record of 4685e2a2 opens whole', () => {
   const stored = gunzipSync(readFileSync(storedBy('4685e2a2', 'record.jsonl.gz'))).toString();
   const record = parseRecord(stored);

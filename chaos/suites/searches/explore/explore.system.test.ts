@@ -27,6 +27,7 @@ it.each([
   ['704baa3e', 'plan.json'],
   ['906cbd41', 'plan.json'],
   ['906cbd41', 'plan-optional.json'],
+  ['026c7f35', 'plan.json'],
 ])('the reference passes the stored plan %s/%s', async (version, file) => {
   const { failure, doubt } = await run(readPlan(storedBy(version, file)), reference);
   expect({ failure, doubt }).toEqual({});
