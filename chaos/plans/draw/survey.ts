@@ -8,7 +8,7 @@ import { featureNames, features, type FeatureName } from './features';
 import { offeredFlags } from '../format/flags';
 import { requestOf } from '../format/plan';
 import type { ExecutorOptions } from '../execute/executor';
-import { Sender } from '../execute/sender';
+import { Sender } from '../execute/sending/sender';
 
 const SAMPLE_MS = 10_000;
 const clusterSizes = [1, 3, 5];

@@ -2,7 +2,7 @@
 import type { FeatureName } from '../draw/features';
 import type { Phase } from './caseResult';
 import type { Failure } from './failure';
-import type { ModelOptions } from './responses';
+import type { ModelOptions } from './checking/responses';
 
 export interface CaseOptions extends ModelOptions {
   /** Whether a failure is a known defect. The case then goes on, if it can. */

@@ -14,9 +14,9 @@ import { pause, pollUntil } from '../../time/wait';
 import type { FeatureName } from '../draw/features';
 import type { Request, RequestStep } from '../format/plan';
 import { CaseFailure, failureOfCrash, type Failure } from './failure';
-import type { Reply } from './reply';
-import type { Send, Sender } from './sender';
-import type { WireAudit } from './wireAudit';
+import type { Reply } from './sending/reply';
+import type { Send, Sender } from './sending/sender';
+import type { WireAudit } from './checking/wireAudit';
 
 export const REQUEST_MS = 2_000;
 /** A member may respond just before it exits. */

@@ -21,8 +21,8 @@ import { Pool } from './pool';
 import type { CaseOptions } from './caseOptions';
 import { runCase } from './runCase';
 import { Execution, type Observer } from './execution';
-import { Sender } from './sender';
-import { WireAudit } from './wireAudit';
+import { Sender } from './sending/sender';
+import { WireAudit } from './checking/wireAudit';
 
 export interface ExecutorOptions extends LedgerOptions {
   /** The cluster that all cases share, if the run cannot start its own. */

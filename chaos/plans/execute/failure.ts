@@ -8,8 +8,8 @@ import type { Panic } from '../../cluster/targets/target';
 import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
 import type { Symptom } from '../format/symptoms';
-import type { RejectionCause } from './expectedErrors';
-import type { Reply } from './reply';
+import type { RejectionCause } from './checking/expectedErrors';
+import type { Reply } from './sending/reply';
 
 export interface Failure {
   readonly kind: FindingKind;

@@ -31,7 +31,7 @@ import type { Executor } from '../execute/executor';
 import type { CaseOptions } from '../execute/caseOptions';
 import { runCase } from '../execute/runCase';
 import type { Execution } from '../execute/execution';
-import { isAnswer } from '../execute/reply';
+import { isAnswer } from '../execute/sending/reply';
 import type { Counterexample } from '../triage/defects';
 import { replayOnce, type Replayed } from '../triage/replay';
 import { observeOutage } from './outage';

@@ -34,7 +34,7 @@ jest.mock('../../time/machine', () => ({
   ...jest.requireActual<object>('../../time/machine'),
   touchDisk: () => Promise.resolve(),
 }));
-jest.mock('../../plans/execute/restoreTool');
+jest.mock('../../plans/execute/acting/restoreTool');
 
 const HOUR_MS = 3_600_000;
 const STEP_MS = 500;

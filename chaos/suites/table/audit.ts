@@ -21,8 +21,8 @@ import {
   type RangeInput,
   type TxnOperation,
 } from '../../../src/history';
-import { differencesIn } from '../../plans/execute/comparison';
-import { asKubernetesReads } from '../../plans/execute/responses';
+import { differencesIn } from '../../plans/execute/checking/comparison';
+import { asKubernetesReads } from '../../plans/execute/checking/responses';
 import { LASTING_SECONDS_MIN } from '../../cluster/targets/flaws';
 import { isRejection } from './assertions';
 import { mismatchesOfWatch, mismatchOf, type Mismatch, type SeenWatch } from './mismatches';

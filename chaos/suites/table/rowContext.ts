@@ -21,7 +21,7 @@ import type { WireCall } from '../../../src/etcd/client/wireTap';
 import { trustsProgress } from '../../../src/etcd/kubernetes';
 import { whyLeftOut, type Flaw } from '../../cluster/targets/flaws';
 import type { Step } from '../../plans/format/plan';
-import { COMPACTED, isAmong } from '../../plans/execute/expectedErrors';
+import { COMPACTED, isAmong } from '../../plans/execute/checking/expectedErrors';
 import {
   assertThat,
   ifSupported,

@@ -8,7 +8,7 @@ import {
   type ServerDuplexStream,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { rpcDefinitions, type RpcName } from '../../plans/execute/responseFields';
+import { rpcDefinitions, type RpcName } from '../../plans/execute/checking/responseFields';
 import type { Message } from './schema';
 
 /** What happens to one call. A hook changes its message in place. */

@@ -1,7 +1,7 @@
 /** Derives faulty stores from the protobuf schema, each with one defect in one call. */
 import type { WatchResponse } from '../../../src/api';
 import { isDefault } from '../../../src/etcd/client/wire';
-import { rpcDefinitions, type RpcName } from '../../plans/execute/responseFields';
+import { rpcDefinitions, type RpcName } from '../../plans/execute/checking/responseFields';
 import type { Alteration } from './front';
 import { allFieldsOf, calls, isMessage, rewrite, type Field, type Message } from './schema';
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
-import { rpcDefinitions, type RpcName } from '../../plans/execute/responseFields';
+import { rpcDefinitions, type RpcName } from '../../plans/execute/checking/responseFields';
 
 export type Message = Record<string, unknown>;
 

@@ -18,7 +18,7 @@ import {
   allowed,
   exemptionSources,
   reportedElsewhere,
-} from '../../../chaos/plans/execute/exemptions';
+} from '../../../chaos/plans/execute/checking/exemptions';
 import { catalogue } from '../../../models/rules/catalogue';
 import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { ruleInputOf } from '../../../models/rules/subject';

@@ -3,7 +3,7 @@ import {
   innerFields,
   responseFields,
   type FieldCheck,
-} from '../../../chaos/plans/execute/responseFields';
+} from '../../../chaos/plans/execute/checking/responseFields';
 import { groupBy } from '../../base/helpers/lists';
 import { capitalized } from '../../base/helpers/words';
 import { codeList, page, table } from './markdown';

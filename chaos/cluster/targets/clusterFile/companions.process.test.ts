@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { faults } from '../../faults/faults';
 import { Execution } from '../../../plans/execute/execution';
-import { Sender } from '../../../plans/execute/sender';
+import { Sender } from '../../../plans/execute/sending/sender';
 import { observeOutage } from '../../../plans/search/outage';
 import { Stage } from '../../../stage';
 import type { RunningCluster } from '../target';

@@ -12,7 +12,7 @@ import {
   type Stage,
 } from '../../../stage';
 import { untilIdle } from '../../../time/untilIdle';
-import { SETTLE_MS, WatchAudit } from '../../../plans/execute/watchAudit';
+import { SETTLE_MS, WatchAudit } from '../../../plans/execute/checking/watchAudit';
 
 /** One event, notification or state change of a watch stream. */
 export interface WatchMessage {

@@ -5,7 +5,7 @@ import { groupBy, sum } from '../../../../src/base/helpers/lists';
 import { collectingTap, type WireCall } from '../../../../src/etcd/client/wireTap';
 import { hasFault, requestOf, type Plan } from '../../../plans/format/plan';
 import { describePlanned } from '../../../plans/format/traits';
-import { mayWrite } from '../../../plans/execute/expected';
+import { mayWrite } from '../../../plans/execute/checking/expected';
 import type { Observer, Execution } from '../../../plans/execute/execution';
 import { isDisturbed } from '../calls/admin';
 import { keyOf, type Fact } from '../facts';

@@ -8,7 +8,7 @@ import { kvsOf, op } from '../../../../src/history';
 import { COMPACTION_KEY, trustsProgress } from '../../../../src/etcd/kubernetes';
 import { compactionClaim } from '../../../../src/etcd/kubernetes/compactor';
 import { create, get, remove, update, withoutRead } from '../../../../src/etcd/kubernetes/requests';
-import { COMPACTED } from '../../../plans/execute/expectedErrors';
+import { COMPACTED } from '../../../plans/execute/checking/expectedErrors';
 import { pollUntil } from '../../../time/wait';
 import {
   assertEqual,

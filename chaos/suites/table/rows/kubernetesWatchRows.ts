@@ -1,6 +1,6 @@
 /** Rows of the watches of a Kubernetes API server: each has a start revision. */
 import { DELETIONS, REPLAY } from '../../../cluster/targets/flaws';
-import { COMPACTED } from '../../../plans/execute/expectedErrors';
+import { COMPACTED } from '../../../plans/execute/checking/expectedErrors';
 import { replaying } from './eventRows';
 import { expiresInTime } from './leaseRows';
 import { periodicRows, progressOnRequest } from './progressRows';

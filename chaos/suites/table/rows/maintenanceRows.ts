@@ -8,7 +8,7 @@ import {
 } from '../../../../src/api';
 import { listed } from '../../../../src/base/helpers/words';
 import { op } from '../../../../src/history';
-import { allAlarms, disarm } from '../../../plans/execute/sender';
+import { allAlarms, disarm } from '../../../plans/execute/sending/sender';
 import { pollUntil } from '../../../time/wait';
 import { assertEqual, assertThat, ifSupported } from '../assertions';
 import { compacting, type RowDefinition, type RowDefinitions } from '../rowDefinition';

@@ -4,7 +4,7 @@
  */
 import type { RangeStreamResponse } from '../../../../src/api';
 import { op, type RangeInput } from '../../../../src/history';
-import { COMPACTED } from '../../../plans/execute/expectedErrors';
+import { COMPACTED } from '../../../plans/execute/checking/expectedErrors';
 import { assertThat, RequestFailed } from '../assertions';
 import { FAR_AHEAD } from './againstModel';
 import { allWith, compacting, type RowDefinition, type RowDefinitions } from '../rowDefinition';

@@ -1,0 +1,98 @@
+/**
+ * Clients that repeat one request each while the later steps of a case go on. A race inside a
+ * member needs many overlapping requests, and the model cannot order that many. The history rules
+ * check their responses, and one read at one revision must always have the same result.
+ */
+import { ROOT_ROLE } from '../../../../models/etcd/permissions';
+import { pause } from '../../../time/wait';
+import { kinds } from '../../format/kinds';
+import type { Addressed, Request } from '../../format/plan';
+import { describePlanned } from '../../format/traits';
+import { CaseFailure } from '../failure';
+import type { Model } from '../checking/model';
+import { assertExpected, describeReply } from '../checking/responses';
+import { REQUEST_MS, type Execution } from '../execution';
+import type { Reply } from './reply';
+import { Watches } from './watches';
+
+/** How long a client waits after a request that got no response. */
+const RETRY_MS = 100;
+/** Each client has a connection of its own, so further clients wait for earlier ones to end. */
+const CLIENTS_AT_ONCE_MAX = 1_000;
+
+export class Contention implements AsyncDisposable {
+  private readonly clients = new Set<Promise<unknown>>();
+  /** The clients that have been started last, oldest first. */
+  private readonly latest: Promise<unknown>[] = [];
+  /** The first result of each read at each revision. */
+  private readonly results = new Map<string, string>();
+  private phase: 'running' | 'finishing' | 'ended' = 'running';
+  private error: Error | undefined;
+
+  constructor(
+    private readonly execution: Execution,
+    private readonly model: Model,
+  ) {}
+
+  get isActive(): boolean {
+    return this.clients.size > 0;
+  }
+
+  start(addressed: Addressed): void {
+    this.phase = 'running';
+    for (let i = 0; i < addressed.step.clients!; i++) {
+      const earlier = this.latest.length < CLIENTS_AT_ONCE_MAX ? undefined : this.latest.shift();
+      const work = earlier?.then(() => this.repeat(addressed)) ?? this.repeat(addressed);
+      const client: Promise<unknown> = work
+        .catch((error: Error) => (this.error ??= error))
+        .finally(() => this.clients.delete(client));
+      this.clients.add(client);
+      this.latest.push(client);
+    }
+  }
+
+  /** Waits until each client has sent all its requests, or gets no response. */
+  async finish(): Promise<void> {
+    this.phase = 'finishing';
+    await Promise.all(this.clients);
+    this.execution.assertAlive();
+    if (this.error !== undefined) throw this.error;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.phase = 'ended';
+    await Promise.all(this.clients);
+  }
+
+  /** A client waits for a member that is away, so that its requests also meet the recovery. */
+  private async repeat({ step, member }: Addressed): Promise<void> {
+    const { execution, model } = this;
+    const { user = ROOT_ROLE, via, times = 1, cancelMs } = step;
+    for (let count = 0; count < times && this.phase !== 'ended';) {
+      const request = model.requestFor(step);
+      using watches = new Watches(execution);
+      const startMs = performance.now();
+      const reply = await watches.send({ request, user, via }, member, cancelMs ?? REQUEST_MS);
+      const exchange = { request, user, reply, startMs, endMs: performance.now() };
+      if (!model.isOn) model.observe([exchange]);
+      assertExpected(step, exchange);
+      this.compare(request, reply);
+      const isAway = reply.type === 'void' || (reply.type === 'lost' && cancelMs === undefined);
+      if (!isAway) count += 1;
+      else if (this.phase !== 'running' || 'isUnsupported' in reply) return;
+      else await pause(RETRY_MS);
+    }
+  }
+
+  private compare(request: Request, reply: Reply): void {
+    // In a sorted read, keys with equal sort values may come in any order.
+    if (request.f !== 'range' || request.value.sortTarget || reply.type !== 'served') return;
+    const read = `${describePlanned(request)} at revision ${reply.revision}`;
+    const actual = `${read}: ${describeReply(reply)}`;
+    const expected = this.results.get(read) ?? actual;
+    this.results.set(read, expected);
+    if (actual === expected) return;
+    const failure = { kind: kinds.unrepeatable, symptom: 'unrepeatable-read' } as const;
+    throw new CaseFailure({ ...failure, actual, expected: `as before, ${expected}` });
+  }
+}
