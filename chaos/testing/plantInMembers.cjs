@@ -37,7 +37,7 @@ const defects = {
     });
   },
   neverSyncsLog() {
-    classOf('storage/logStore', 'LogStore').sync = (done) => void setImmediate(done);
+    classOf('storage/logStore', 'LogStore').sync = (done) => void setImmediate(() => done());
   },
   keepsLogByEntries() {
     const log = classOf('storage/logStore', 'LogStore');
