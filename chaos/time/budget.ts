@@ -25,8 +25,8 @@ export const shares = {
 
 /** What each stage of a comparison gets of the time that is left when it begins. */
 export const stageShares = {
-  /** After this, only the essential parts of the records start, and the run cannot pass. */
-  records: 0.7,
+  /** After this, the other parts of the records wait for the tests, which so get half at least. */
+  records: 0.35,
   target: 0.9,
   /** The tests of the target, if they end with long ones that the baseline may have to repeat. */
   longTests: 0.5,
@@ -48,6 +48,8 @@ export const BASELINE_SECONDS_MIN = 45;
 export const ROW_TRIALS_MS_MAX = 30_000;
 /** In a comparison, a situation starts only if this many more runs of it would fit. */
 export const FOLLOW_UP_RUNS = 3;
+/** A hang must outlast its limit three times before it counts, which takes about this long. */
+export const HANG_CONFIRMATION_MS = 120_000;
 /** A timed scenario may need this long for its minimum of work. */
 export const TIMED_SECONDS_MIN = 60;
 

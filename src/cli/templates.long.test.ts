@@ -148,9 +148,17 @@ describe('a run of single tests', () => {
     expect(place.output).not.toContain('FOUND');
   });
 
-  it('is inconclusive if its deadline leaves out a part of the record', async () => {
+  it('finishes a long record after its tests', async () => {
     using place = new Workplace();
     const line = `${BUILDS} --only api --minutes 2`;
+    expect(await place.crucible(line, buildWith(), buildWith())).toBe(0);
+    expect(place.output).toContain('its other parts wait until the tests have ended');
+    expect(place.result().baseline!.record!.omitted).toBeUndefined();
+  });
+
+  it('is inconclusive if even its overtime leaves out a part of the record', async () => {
+    using place = new Workplace();
+    const line = `${BUILDS} --only api --minutes 0.5`;
     expect(await place.crucible(line, buildWith(), buildWith())).toBe(2);
     expect(place.result().baseline!.record!.omitted).toBeDefined();
   });

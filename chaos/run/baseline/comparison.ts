@@ -32,6 +32,8 @@ import { SAMPLE_MS } from '../../time/schedule/admission';
 import { pause } from '../../time/wait';
 import { blameBaseline, type OpenedBuild } from '../../plans/search/openBuild';
 import { rerunner, type Rerun } from './reruns';
+import type { Validated } from '../../suites/table/results';
+import { RecordPause } from './recordPause';
 import { compareRecordsOf, type RecordOutcome } from './recordComparison';
 import { notComparedResult, withComparison } from './results';
 import { withSameCauses } from './sameCause';
@@ -108,15 +110,20 @@ class TwoBuilds implements Comparison {
   private readonly signal: AbortSignal;
   private readonly rerun: Rerun;
   private readonly trials: Trials;
-  private recorded!: RecordOutcome;
+  /** Absent while some parts of the records wait for the tests. */
+  private recorded: RecordOutcome | undefined;
+  private tables!: Pair<Validated | undefined>;
+  /** Lets those parts go on. Absent until the records have begun. */
+  private finishRecords: (() => Promise<RecordOutcome>) | undefined;
   /** While tests run, the status line is theirs. */
   private isTesting = true;
   /** Whether the target's own tests have ended. */
   private hasTested = false;
   /** Whether a regression is known that fails the run. */
   private isRed = false;
-  /** Whether the records are whole, and differ only in what known.yaml accepts. */
-  private mayPass = false;
+  /** False once the records are incomplete, or differ in more than known.yaml accepts. */
+  private mayPass = true;
+  private readonly dueMs: number;
   private readonly trialsEnd = new AbortController();
 
   constructor(
@@ -126,6 +133,7 @@ class TwoBuilds implements Comparison {
     private readonly scratch: string,
   ) {
     const { settings, progress, machine } = options.session;
+    this.dueMs = performance.now() + (options.timeLeft() ?? Infinity) * 1_000;
     const signal = (this.signal = AbortSignal.any([settings.signal, this.stopping.signal]));
     // Every waiting request adds listeners to this signal.
     setMaxListeners(0, signal);
@@ -138,7 +146,7 @@ class TwoBuilds implements Comparison {
       signal: ofTrials,
       machine,
       timeLeft: options.timeLeft,
-      sharedCrashes: () => this.recorded.sharedCrashes,
+      sharedCrashes: () => this.recorded?.sharedCrashes ?? [],
       onRegression: (title) => {
         this.isRed = true;
         progress.line(`REGRESSION: ${title}`);
@@ -152,16 +160,28 @@ class TwoBuilds implements Comparison {
     const { suite, session, timeLeft, baseline, markAccepted } = this.options;
     void this.endInTime();
     const stage = { suite, session, builds, opened, scratch, signal };
-    const seconds = timeLeft(stageShares.records);
-    this.recorded = await compareRecordsOf({
+    const waiting = new RecordPause(timeLeft(stageShares.records), () => this.hasTimeForRecords);
+    const records = compareRecordsOf({
       ...stage,
-      seconds,
       failsOnChange: baseline.failsOnChange,
+      hasTime: waiting.hasTime,
+      onProgress: (text) => waiting.isOn || session.progress.update(text),
     });
-    const { doubt, checks } = this.recorded;
-    this.mayPass =
-      doubt === undefined &&
-      markAccepted(checks).every(({ verdict, isAccepted }) => verdict !== 'fail' || isAccepted);
+    const done = records.outcome.then((recorded) => {
+      const { doubt, checks } = (this.recorded = recorded);
+      this.mayPass =
+        doubt === undefined &&
+        markAccepted(checks).every(({ verdict, isAccepted }) => verdict !== 'fail' || isAccepted);
+      return recorded;
+    });
+    this.finishRecords = () => {
+      waiting.end();
+      return done;
+    };
+    await Promise.race([done, waiting.begun]);
+    if (waiting.isOn)
+      session.progress.line('RECORD: its other parts wait until the tests have ended.');
+    this.tables = await records.tables();
     const joinSeconds = timeLeft(stageShares.joining) ?? 0;
     return {
       ...this.sessionOf('target', session.settings),
@@ -172,7 +192,7 @@ class TwoBuilds implements Comparison {
   }
 
   async finish(report: RunReport, tested: readonly Tested[]): Promise<RunReport> {
-    const { trials, recorded, opened } = this;
+    const { trials, opened } = this;
     const { markAccepted, baseline, suite, timeLeft } = this.options;
     [this.isTesting, this.hasTested] = [false, true];
     const { properties, replays } = report;
@@ -185,7 +205,8 @@ class TwoBuilds implements Comparison {
     if (this.isRed && !suite.hasLongTests)
       abortAfter(this.trialsEnd, timeLeft(stageShares.lateTrials));
     // The verdict depends only on the failures that are not accepted, so they come first.
-    const [unrun, decisive] = await Promise.all([
+    const [recorded, unrun, decisive] = await Promise.all([
+      this.finishRecords!(),
       this.runOnlyByBaseline(target),
       trials.decide({ target: target.filter(needsTrial), baseline: [] }),
     ]);
@@ -212,6 +233,7 @@ class TwoBuilds implements Comparison {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.stopping.abort();
+    await Promise.allSettled([this.finishRecords?.()]);
     await this.trials.settled();
     rmSync(this.scratch, { recursive: true, force: true });
   }
@@ -223,6 +245,11 @@ class TwoBuilds implements Comparison {
     return isAllowed ? OVERTIME_FACTOR * (session.deadlineSeconds ?? 0) : 0;
   }
 
+  private get hasTimeForRecords(): boolean {
+    const isInTime = performance.now() < this.dueMs + this.overtimeSeconds * 1_000;
+    return isInTime && !this.signal.aborted;
+  }
+
   /** Ends all runs at the deadline, or as soon after it as the verdict no longer needs any. */
   private async endInTime(): Promise<void> {
     const seconds = this.options.timeLeft(stageShares.trials);
@@ -230,7 +257,7 @@ class TwoBuilds implements Comparison {
     await pause(seconds * 1_000, this.signal);
     const dueMs = performance.now();
     while (!this.signal.aborted && performance.now() < dueMs + this.overtimeSeconds * 1_000) {
-      if (this.hasTested && !this.trials.isOpen) break;
+      if (this.hasTested && this.recorded && !this.trials.isOpen) break;
       await pause(SAMPLE_MS, this.signal);
     }
     this.stopping.abort(new OutOfTime());
@@ -249,8 +276,8 @@ class TwoBuilds implements Comparison {
       choice: withoutUsers(other.choice),
       scope,
       fixedFlags,
-      changedActivities: this.recorded.changedActivities,
-      sharedCrashes: this.recorded.sharedCrashes,
+      changedActivities: this.recorded?.changedActivities ?? [],
+      sharedCrashes: this.recorded?.sharedCrashes ?? [],
       isAccepted: side === 'target' && baseline.sinceAccepted !== undefined,
       // A defect with a saved plan is left to the trials, which can run that plan.
       listed: defectsListedFor(report).flatMap(({ id }) => (savedPlansOf(id).length > 0 ? [] : id)),
@@ -260,7 +287,7 @@ class TwoBuilds implements Comparison {
       ...session,
       build: this.builds[side],
       other,
-      table: this.recorded.tables[side],
+      table: this.tables[side],
       settings: { ...settings, earlier },
       // Long tests measure time and memory, so nothing runs beside them.
       announce: (_, results) => suite.hasLongTests || this.beginTrials(side, results),

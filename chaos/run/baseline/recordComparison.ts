@@ -38,13 +38,18 @@ export interface RecordStage {
   readonly failsOnChange: boolean;
   readonly scratch: string;
   readonly signal: AbortSignal;
-  /** The time after which no optional part starts. Default: there is no deadline. */
-  readonly seconds: number | undefined;
+  /** Resolves once an optional part may start, or with false if it may not. */
+  readonly hasTime: () => Promise<boolean>;
+  readonly onProgress: (text: string) => void;
+}
+
+export interface RunningRecords {
+  readonly outcome: Promise<RecordOutcome>;
+  /** Returns the table of each build that has begun it, which its tests need not make again. */
+  readonly tables: () => Promise<Pair<Validated | undefined>>;
 }
 
 export interface RecordOutcome extends RecordResults {
-  /** The table of each build, which its tests need not make again. */
-  readonly tables: Pair<Validated | undefined>;
   /** The activities in which the builds sync or rename differently. */
   readonly changedActivities: readonly ActivityName[];
   /** The signatures of the panics that both builds have shown. */
@@ -66,18 +71,9 @@ function upgradeResults(rolls: Rolls | undefined): readonly CheckResult[] {
   return [passed(upgradeCheck, { counts: { rolls: rolls.rollback === 'passed' ? 2 : 1 } })];
 }
 
-export async function compareRecordsOf(stage: RecordStage): Promise<RecordOutcome> {
-  const {
-    suite,
-    session,
-    builds,
-    opened,
-    scratch,
-    signal,
-    failsOnChange,
-    seconds = Infinity,
-  } = stage;
-  const { settings, progress, machine } = session;
+export function compareRecordsOf(stage: RecordStage): RunningRecords {
+  const { session, builds, opened, scratch, signal } = stage;
+  const { settings } = session;
   const { profile } = settings;
   const recorderOf = (side: Side): Recorder => {
     const onTarget = side === 'target' ? settings.onTarget : undefined;
@@ -88,16 +84,25 @@ export async function compareRecordsOf(stage: RecordStage): Promise<RecordOutcom
     );
   };
   const [target, baseline] = [recorderOf('target'), recorderOf('baseline')];
-  const lastStartMs = performance.now() + seconds * 1_000;
+  const tableOf = async (recorder: Recorder) => (await recorder.recorded(rowsPart.name))?.validated;
+  return {
+    outcome: outcomeOf(stage, { target, baseline }),
+    tables: async () => ({ target: await tableOf(target), baseline: await tableOf(baseline) }),
+  };
+}
+
+async function outcomeOf(stage: RecordStage, recorders: Pair<Recorder>): Promise<RecordOutcome> {
+  const { suite, session, opened, failsOnChange, hasTime, onProgress } = stage;
+  const { settings, progress, machine } = session;
+  const { profile } = settings;
   const compared = await compareRecords({
     parts: partsFor(stage),
-    target,
-    baseline,
+    ...recorders,
     machine,
     checksTable: suite.tests.some(({ name }) => name === API),
-    hasTime: () => performance.now() < lastStartMs,
+    hasTime,
     stores: { target: opened.target.report, baseline: opened.baseline.report },
-    onProgress: progress.update,
+    onProgress,
     onChange: (line) => progress.line(line),
   });
   // The old failures of a run are those of its own tests.
@@ -111,11 +116,9 @@ export async function compareRecordsOf(stage: RecordStage): Promise<RecordOutcom
     { ...compared, changes },
     { profile, failsOnChange, planDirectory: join(settings.directory, 'responses') },
   );
-  const tableOf = async (recorder: Recorder) => (await recorder.recorded(rowsPart.name))?.validated;
   return {
     ...results,
     checks: [...results.checks, ...upgradeResults(compared.summary.rolls)],
-    tables: { target: await tableOf(target), baseline: await tableOf(baseline) },
     sharedCrashes: compared.changes.flatMap(({ trial, differences: [{ incident }] }) =>
       trial?.outcome === 'both' && incident?.finding.crash?.isPanic ? trial.signature : [],
     ),

@@ -36,8 +36,8 @@ export interface RecordOptions {
   readonly machine: Machine;
   /** Whether the caller reports the rows that fail the table itself. Default false. */
   readonly checksTable?: boolean;
-  /** Whether a part that is not essential may still start. Default: each may. */
-  readonly hasTime?: () => boolean;
+  /** Whether a part that is not essential may start. It may have to wait. Default: each may. */
+  readonly hasTime?: () => boolean | Promise<boolean>;
   /** The builds, whose known defects say which crashes are public. Default: none is. */
   readonly stores?: Pair<TestedStore>;
   readonly onProgress: (text: string) => void;
@@ -178,7 +178,7 @@ class RecordComparison {
   /** Returns nothing if there is no time for the part, or if a stored record lacks it. */
   private async record(part: Part): Promise<Recorded | undefined> {
     const { target, baseline, hasTime = () => true } = this.options;
-    if (!part.isEssential && !hasTime()) return undefined;
+    if (!part.isEssential && !(await hasTime())) return undefined;
     if (baseline instanceof Recorder) {
       const [old, now] = await settleAll([baseline.first(part), target.first(part)]);
       return [old!, now!];
