@@ -136,6 +136,15 @@ export class NaiveModel {
     return this.current.filter((kv) => kv.lease === id).map((kv) => kv.key);
   }
 
+  /** A subclass may take the past and the leases from a record of another store. */
+  protected stateAt(revision: number): State {
+    return this.states[revision] ?? [];
+  }
+
+  protected hasLease(id: string): boolean {
+    return this.leases.has(id);
+  }
+
   /** Returns the errors that do not depend on the branch that a transaction takes. */
   private errorsBefore(request: Write | TxnOperation, options: ApplyOptions): OracleError[] {
     switch (request.f) {
@@ -168,10 +177,7 @@ export class NaiveModel {
       !state.some(({ key }) => key === op.key);
     const ofPuts = ran.flatMap(({ op }) => {
       const { lease = '0' } = op.f === 'put' ? op.value : {};
-      const [noKey, noLease] = [
-        lacksKey(op, this.current),
-        lease !== '0' && !this.leases.has(lease),
-      ];
+      const [noKey, noLease] = [lacksKey(op, this.current), lease !== '0' && !this.hasLease(lease)];
       return errorsIf(isInTxn ? { noKey, noLease } : { noLease, noKey });
     });
     const wasDeleted = ran.some(({ op, state }) => lacksKey(op, state));
@@ -206,7 +212,7 @@ export class NaiveModel {
     switch (op.f) {
       case 'range': {
         const { revision = 0 } = op.value;
-        const state = revision > 0 ? (this.states[revision] ?? []) : draft.state;
+        const state = revision > 0 ? this.stateAt(revision) : draft.state;
         return executeRange(state, op, kvsOf(claimed));
       }
       case 'put':

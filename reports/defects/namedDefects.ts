@@ -93,6 +93,14 @@ export const namedDefects: readonly NamedDefect[] = [
       crash !== undefined && [crash.function, crash.caller].join().includes('v3compactor.'),
   },
   {
+    id: 'etcd:defragmentation-beside-backup',
+    title: 'A member that is defragmented serves nothing until a stalled backup has ended',
+    checks: ['generated-cases'],
+    introducedIn: ['3.4.23'],
+    isShownBy: ({ traits }) =>
+      hasAll(traits, 'blocked: silent snapshot', 'blocked: beside defragment'),
+  },
+  {
     id: 'etcd:rejected-peer-url',
     title: 'A member that restarts applies a change of peer URLs that the cluster had rejected',
     introducedIn: ['3.7.5'],

@@ -52,6 +52,10 @@ export function processAbilities(options: ProcessClusterOptions): Abilities {
     power: noDisk && disks !== 'shared' && options.fileCalls ? noGate : noDisk,
     firstStart:
       setUpSteps.some((step) => options[step]) || options.access?.login ? HAS_SET_UP : undefined,
+    copy:
+      (options.programOf ?? options.memberCommand ?? options.versions ?? options.access?.login)
+        ? 'the members keep more than their data directories between starts'
+        : undefined,
     slowDisk: noDisk ?? onThisMachine(limitSkipReason('blkio')),
     memory: onThisMachine(limitSkipReason('memory')),
     cpu: onThisMachine(limitSkipReason('cpu')),
@@ -154,6 +158,7 @@ export function containerAbilities(
     ...lacking(['delay', 'duplicate', 'reorder'], noNetem),
     ...lacking(['disk', 'power', 'slowDisk'], NO_DISK),
     firstStart: 'the first start is repeated only for members that run as processes',
+    copy: 'the data is inside the containers; run the members as processes',
     memory: "a container's memory limit cannot be below its usage; run members as processes",
     clock: "containers share the host's clock",
     files: 'the data files are inside the containers; run the members as processes',

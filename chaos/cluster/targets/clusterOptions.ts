@@ -71,6 +71,8 @@ export interface ProcessClusterOptions extends StartedClusterOptions {
   readonly authority?: CertificateAuthority;
   /** Populates a member's data directory before its first start. Default: it starts empty. */
   readonly fillData?: (place: DataLocation) => Promise<void>;
+  /** What a cluster shares with the one whose data it gets. Default: a new token and ports. */
+  readonly identity?: { readonly token: string; readonly peerPorts: readonly number[] };
   /** Runs the members under libfaketime, if it is installed. Default false. */
   readonly fakeClock?: boolean | undefined;
   /** Starts the members behind a gate on their file system calls. Default false. */

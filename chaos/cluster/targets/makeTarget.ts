@@ -86,6 +86,8 @@ type SharedOption =
   | 'memberCount'
   | 'electionMs'
   | 'cheapHashes'
+  | 'fillData'
+  | 'identity'
   | 'upgraded';
 
 /** The cluster options that a test requests. A target ignores those it does not support. */

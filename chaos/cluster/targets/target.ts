@@ -59,6 +59,8 @@ export const capabilities = {
   rejoin: 'a member can be removed, lose its data, and join the cluster again',
   /** Processes that start together, without `init`, users, companions or a second version. */
   firstStart: 'all members can lose their data, and start again as a new cluster',
+  /** The reference store or one version of etcd, as processes. */
+  copy: "a cluster can start with a copy of an earlier one's data, at its peer ports",
   compaction: 'old revisions of the whole store may be compacted',
   defragment: 'a member may be asked to defragment its database, and stop responding meanwhile',
   moveLeader: 'the leader may be asked to transfer leadership to another member',

@@ -129,3 +129,19 @@ export const rpcsByService: readonly (readonly string[])[] = services.map(Object
 export const rpcs: Readonly<Record<string, FuzzedRpc>> = Object.fromEntries(
   services.flatMap((service) => Object.entries<FuzzedRpc>(service)),
 );
+
+export interface StreamingRpc {
+  readonly path: string;
+  readonly requestStream: boolean;
+  readonly responseStream: boolean;
+  readonly requestSerialize: (request: never) => Buffer;
+  readonly requestDeserialize: (bytes: Buffer) => object;
+}
+
+/** The RPCs of the schema that respond with a stream. */
+export const streamingRpcs: ReadonlyMap<string, StreamingRpc> = new Map(
+  Object.entries(api)
+    .filter(([name]) => name.endsWith('Service'))
+    .flatMap(([, service]) => Object.entries(service as Record<string, StreamingRpc>))
+    .filter(([, { responseStream }]) => responseStream),
+);

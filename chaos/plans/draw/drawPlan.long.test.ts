@@ -15,6 +15,7 @@ import { limitsOf, offeredFlags, respelled, settable } from '../format/flags';
 import { isRequest, type Plan } from '../format/plan';
 import { readPlan, writePlan } from '../format/planFile';
 import { writesAndReadsThePast } from './sequences';
+import { trafficPlans } from './traffic';
 import { featuresOfCluster, featuresOfStep, withoutPadding } from '../format/traits';
 
 const help = `
@@ -72,7 +73,9 @@ describe('generated plans', () => {
     const steps = drawn.flatMap((plan) => plan.steps);
     const snapshots = steps.some((step) => 'bySnapshot' in step) ? ['snapshot'] : [];
     const names = featureNames.filter((name) => features[name].isForKubernetes !== 'only');
-    expect(new Set([...drawn.flatMap(featuresOf), ...snapshots])).toEqual(new Set(names));
+    const withTraffic = fc.sample(trafficPlans(scopeOf())!, { seed: 1, numRuns: 30 });
+    const used = [...drawn, ...withTraffic].flatMap(featuresOf);
+    expect(new Set([...used, ...snapshots])).toEqual(new Set(names));
     const called = steps.flatMap((step) => (step.f === 'call' ? step.rpc : []));
     expect(new Set(called)).toEqual(new Set(Object.keys(rpcs)));
   });

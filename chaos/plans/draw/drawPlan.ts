@@ -148,7 +148,9 @@ function someOf(
   members: number,
 ): fc.Arbitrary<readonly FeatureName[]> {
   const subsets = Object.entries(featuresMax(members)).map(([cost, max]) => {
-    const all = names.filter((name) => (features[name].cost ?? 'usual') === cost);
+    const all = names.filter(
+      (name) => !features[name].isOfTraffic && (features[name].cost ?? 'usual') === cost,
+    );
     // Even a store with few features gets cases that leave some of them out.
     const minLength = all.length > 1 ? 1 : 0;
     return fc.shuffledSubarray(all, { minLength, maxLength: Math.min(max, all.length) });

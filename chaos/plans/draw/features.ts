@@ -49,6 +49,8 @@ export interface Feature {
   readonly isForKubernetes?: boolean | 'only';
   /** `low`: it is quick and hinders no other feature. `peers`: it needs several members. */
   readonly cost?: 'low' | 'peers';
+  /** Whether only the plans with traffic have it, which `traffic.ts` draws. Default false. */
+  readonly isOfTraffic?: boolean;
   /** An earlier feature in whose cases this one is not drawn. */
   readonly excludes?: string;
   readonly steps?: (setting: Setting) => fc.Arbitrary<readonly Step[]>;
@@ -349,6 +351,23 @@ export const features = tableOf({
     usefulFlags: ['strictChanges'],
     episode: unsafeEpisode,
   },
+  traffic: { isOfTraffic: true, isForKubernetes: true },
+  silence: { isOfTraffic: true, isForKubernetes: true },
+  database: { isOfTraffic: true, isForKubernetes: true, needs: ['companion', 'pause'] },
+  aged: { isOfTraffic: true, isForKubernetes: true, needs: ['copy', 'stop'], excludes: 'tls' },
 });
 
 export const featureNames = Object.keys(features) as readonly FeatureName[];
+
+/** These let a store reject the traffic or change its keys, or take long without any traffic. */
+export const withoutTraffic: readonly FeatureName[] = [
+  'calls',
+  'contention',
+  'quota',
+  'alarms',
+  'tampering',
+  'damage',
+  'unsafeChanges',
+  'limits',
+  'load',
+];

@@ -3,6 +3,7 @@ import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join, parse, resolve } from 'node:path';
 
 import { ROOT } from '../../../src/etcd/kubernetes';
+import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import { clientOf } from '../../cluster/targets/storeClient';
 import { hasResponse } from '../../stage';
 import { TargetError, type RunningCluster } from '../../cluster/targets/target';
@@ -10,10 +11,11 @@ import { panicInLog } from '../../cluster/targets/logs/logFiles';
 import { tryListDirectory } from '../../../src/base/runtime/systemFiles';
 import { settleAll } from '../../time/wait';
 import { limitsOf, SECRET_FILE } from '../format/flags';
-import type { Plan } from '../format/plan';
+import { needsTraffic, type Plan } from '../format/plan';
 import { describeCluster, featuresOfCluster } from '../format/traits';
 import { LedgerExecutor, type ClusterUse, type LedgerOptions } from '../ledger/ledgerExecutor';
 import { keepLogs, noCounts, planAsRun, type CaseResult } from './caseResult';
+import { AgedData } from './agedData';
 import { ClusterPast } from './clusterPast';
 import { failureOfPanic } from './failure';
 import { allowsReuse, clusterOptionsFor, transferMsOf } from './needs';
@@ -63,10 +65,12 @@ export class Executor implements AsyncDisposable {
   private caseCount = 0;
   private readonly pool = new Pool<OwnCluster>();
   readonly ledgers: LedgerExecutor;
+  private readonly agedData: AgedData;
   private readonly directoriesInUse = new Set<string>();
 
   constructor(readonly options: ExecutorOptions) {
     this.ledgers = new LedgerExecutor(options);
+    this.agedData = new AgedData(options);
   }
 
   /** Runs a plan. Throws only if the run is stopped, or for a bug of ours. */
@@ -84,6 +88,10 @@ export class Executor implements AsyncDisposable {
     if (plan.cluster.ledger !== undefined) return this.ledgers.run(plan, options);
     const directory = join(this.options.directory, `case-${number}`);
     try {
+      if (plan.cluster.aged)
+        return await this.agedData.lend(plan.cluster.members, (copy) =>
+          this.runOnNew(plan, options, directory, copy),
+        );
       return await (options.mayReuse && allowsReuse(plan)
         ? this.runOnShared(plan, options, directory, PREFIX + folder)
         : this.runOnNew(plan, options, directory));
@@ -97,16 +105,18 @@ export class Executor implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await settleAll([this.pool, this.ledgers].map(async (one) => one[Symbol.asyncDispose]()));
+    await settleAll(
+      [this.pool, this.ledgers, this.agedData].map(async (one) => one[Symbol.asyncDispose]()),
+    );
   }
 
-  private async start(plan: Plan, directory: string): Promise<OwnCluster> {
+  private async start(plan: Plan, directory: string, copy?: TargetOptions): Promise<OwnCluster> {
     const { makeCluster, signal } = this.options;
     const secretFile = resolve(directory, 'secret');
     const flags = (plan.cluster.flags ?? []).map((flag) => flag.replace(SECRET_FILE, secretFile));
     await mkdir(directory, { recursive: true });
     await writeFile(secretFile, 'the key that signs tokens in this test');
-    const target = await makeCluster(directory, { ...clusterOptionsFor(plan), flags });
+    const target = await makeCluster(directory, { ...clusterOptionsFor(plan), ...copy, flags });
     const cluster = await target.start(signal);
     this.directoriesInUse.add(directory);
     const remove = async (): Promise<void> => {
@@ -117,10 +127,15 @@ export class Executor implements AsyncDisposable {
     return { cluster, past: new ClusterPast(), [Symbol.asyncDispose]: remove };
   }
 
-  private async runOnNew(plan: Plan, options: RunOptions, directory: string): Promise<CaseResult> {
-    await using own = await this.start(plan, directory);
-    const hasOtherKeys =
-      plan.cluster.keys !== undefined || plan.steps.some((step) => 'isUnderLoad' in step);
+  private async runOnNew(
+    plan: Plan,
+    options: RunOptions,
+    directory: string,
+    copy?: TargetOptions,
+  ): Promise<CaseResult> {
+    await using own = await this.start(plan, directory, copy);
+    const { keys, aged } = plan.cluster;
+    const hasOtherKeys = keys !== undefined || aged || plan.steps.some(needsTraffic);
     const prefix =
       this.options.hasOwnKeys || hasOtherKeys ? prefixFor(this.options.isKubernetes) : '';
     const result = await this.runOn(own.cluster, plan, options, prefix);

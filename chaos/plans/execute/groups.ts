@@ -1,5 +1,12 @@
 /** Which steps of a plan run together, and what a group may do to its cluster. */
-import { hasFault, isFault, isRequest, membershipChanges, type Step } from '../format/plan';
+import {
+  hasFault,
+  isFault,
+  isRequest,
+  isUnderLoad,
+  membershipChanges,
+  type Step,
+} from '../format/plan';
 
 const GROUP_STEPS_MAX = 4;
 
@@ -21,6 +28,7 @@ export function disturbsCluster(step: Step): boolean {
 }
 
 function canOverlap(step: Step): boolean {
+  if (isUnderLoad(step)) return false;
   if (isRequest(step)) return !step.times && !step.clients && !step.fault;
-  return (isFault(step) && !step.isUnderLoad) || step.f === 'lead';
+  return isFault(step) || step.f === 'lead';
 }

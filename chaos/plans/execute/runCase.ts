@@ -9,17 +9,15 @@ import { sum } from '../../../src/base/helpers/lists';
 import { op, type RequestOf } from '../../../src/history';
 import { brokenFields } from '../../cluster/targets/flaws';
 import { observedCrash, scriptOf } from '../../stage/script/script';
-import { Undecided } from '../../stage';
 import { readOwnKeys } from '../draw/sequences';
 import {
-  isFault,
   isOpaque,
   isRequest,
   membershipChanges,
+  needsTraffic,
   type Addressed,
   type ClusterStep,
   type Plan,
-  type RebuildStep,
   type Step,
 } from '../format/plan';
 import { objectList } from '../draw/requests';
@@ -27,7 +25,7 @@ import { isSelfExplaining, symptomsOfField, type Symptom } from '../format/sympt
 import { describeCluster, featuresOfCluster, featuresOfStep } from '../format/traits';
 import { adoptState } from './probing/adoption';
 import { Background } from './sending/background';
-import { CaseHistory } from './checking/caseHistory';
+import { CaseHistory } from './caseHistory';
 import type { CaseOptions } from './caseOptions';
 import type { CaseResult, Phase } from './caseResult';
 import { BulkLeases } from './probing/bulkLeases';
@@ -37,19 +35,20 @@ import { CaseFailure, isAboutPermissions, type Failure } from './failure';
 import { FaultSteps } from './acting/faultSteps';
 import { finalReads } from './probing/finalReads';
 import { disturbsCluster, firstGroupOf } from './groups';
-import { Inspection } from './probing/inspection';
 import { Members } from './acting/members';
 import { Membership } from './acting/membership';
 import { assertNoWriteMissing, kindOfMissedWrites } from './probing/missedWrites';
+import { isKeyRequest } from './checking/replay/recording';
 import { Model } from './checking/model';
 import { Probes } from './probing/probes';
-import { Declined, rebuild } from './acting/rebuild';
+import { Declined } from './acting/rebuild';
 import { Requester } from './sending/requester';
 import { probeRevocation, revokeLeases } from './probing/revocation';
 import { EXIT_DELAY_MS, type Execution } from './execution';
-import { tryUnsafeChanges } from './acting/unsafeChanges';
 import { SETTLE_MS } from './checking/watchAudit';
-import { checkWatches } from './checking/watchEvents';
+import { checkWatches } from './probing/dueEvents';
+import { Concurrency } from './concurrency';
+import { ClusterSteps } from './acting/clusterSteps';
 import { Watches } from './sending/watches';
 
 type CaseEnd = Pick<CaseResult, 'failure' | 'script' | 'doubt'>;
@@ -68,7 +67,8 @@ export async function runCase(
   return await new Case(plan, execution, watches, options).run();
 }
 
-const endsModel = (step: Step): boolean => isOpaque(step) || 'clients' in step;
+const endsModel = (step: Step): boolean => isRequest(step) && (isOpaque(step) || 'clients' in step);
+const isKeyStep = (step: Step): boolean => isRequest(step) && isKeyRequest(step);
 
 class Case {
   private readonly model: Model;
@@ -78,8 +78,9 @@ class Case {
   private readonly contents: ContentsReader;
   private readonly background: Background;
   private readonly faultSteps: FaultSteps;
-  private readonly inspection: Inspection;
+  private readonly clusterSteps: ClusterSteps;
   private readonly bulkLeases: BulkLeases;
+  private readonly concurrency: Concurrency;
   /** The first deviation with each symptom, and how far the case had come by then. */
   private readonly deviations = new Map<string, Deviation>();
   /** Whether a step has given watch streams a reason to end. */
@@ -115,14 +116,18 @@ class Case {
     this.members = new Members(execution, this.history.noteRestart);
     this.membership = new Membership(execution, this.members);
     const { members, model, allKeys, isKnown } = this;
-    this.requester = new Requester(execution, members, model, watches, allKeys, this);
+    const concurrency = (this.concurrency = new Concurrency(execution, members, model));
+    members.expectProgress = (moment) => concurrency.progress.expect(moment);
+    const { record } = concurrency;
+    this.requester = new Requester(execution, members, model, watches, allKeys, this, record);
     this.contents = new ContentsReader(execution, this.allKeys, isKubernetes);
     this.background = new Background(execution);
-    this.inspection = new Inspection(execution, members, model, isKnown);
     this.bulkLeases = new BulkLeases(execution);
-    const { membership, requester, contents, background } = this;
-    const parts = { members, membership, model, requester, contents, background };
-    this.faultSteps = new FaultSteps(execution, plan, parts);
+    const { membership, requester, contents } = this;
+    const parts = { members, membership, model, requester, contents, concurrency };
+    const faultSteps = (this.faultSteps = new FaultSteps(execution, plan, parts));
+    const others = { faultSteps, bulkLeases: this.bulkLeases, watches, isKnown };
+    this.clusterSteps = new ClusterSteps(execution, { ...parts, ...others });
     // A known panic of every start, or a known data race, must not end every case.
     execution.goesOnAfter = (failure, isDamaged) =>
       (!isDamaged || this.stepCount === 0) && this.isKnown(failure);
@@ -131,6 +136,7 @@ class Case {
   async run(): Promise<CaseResult> {
     const { execution, plan } = this;
     let ending: CaseEnd = {};
+    await using concurrency = this.concurrency;
     execution.lines.push(describeCluster(plan.cluster));
     for (const name of featuresOfCluster(plan.cluster)) execution.used.add(name);
     try {
@@ -148,14 +154,16 @@ class Case {
     const { stepCount, phase, model, requester, watches } = this;
     const counts = {
       ...requester.counts,
-      compared: model.comparedCount,
+      answered: requester.counts.answered + concurrency.answeredCount,
+      compared: model.comparedCount + concurrency.comparedCount,
       keys: model.isOn && phase !== 'steps' ? model.states[0]!.kv.current.length : 0,
       keptKeys: this.contents.keptKeyCount,
       events: sum(watches.all.map(({ events }) => events.length)),
       notifications: sum(watches.all.map(({ marks }) => marks.length)),
       ...watches.counts,
     };
-    const isLost = (!model.isOn || model.adoptedAt > 0) && !plan.steps.some(endsModel);
+    const mayLoseTrack = plan.steps.some((step) => endsModel(step) || needsTraffic(step));
+    const isLost = (!model.isOn || model.adoptedAt > 0) && !mayLoseTrack;
     const { unsupported, shortfall = isLost ? 'the model lost track of the store' : undefined } =
       requester;
     const { lines, used } = execution;
@@ -212,6 +220,8 @@ class Case {
     for (const name of features)
       if (name !== 'concurrency' || group.length > 1) execution.used.add(name);
     if (group.every((step) => isRequest(step) && !endsModel(step))) await this.resumeModel();
+    await this.concurrency.prepare(group);
+    if (this.needsWatches(group)) await this.concurrency.watchPlan();
     const requests: Addressed[] = [];
     for (const step of group) if (isRequest(step)) requests.push(await requester.prepare(step));
     const other = group.find((step): step is ClusterStep => !isRequest(step));
@@ -232,6 +242,15 @@ class Case {
     this.noteDeviations();
     if (this.options.needsEveryStep && requester.unsupported)
       throw new Error(requester.unsupported);
+  }
+
+  /** A situation or a record must send nothing but its own steps. */
+  private needsWatches(group: readonly Step[]): boolean {
+    if (this.options.needsEveryStep || this.execution.observer) return false;
+    return (
+      group.some((step) => 'clients' in step && isRequest(step)) ||
+      (!this.model.isOn && group.some(isKeyStep))
+    );
   }
 
   /** A situation says itself what it expects, and Kubernetes cannot read all state. */
@@ -257,111 +276,44 @@ class Case {
 
   private request(addressed: Addressed): Promise<void> {
     const { step, member } = addressed;
-    return this.faultSteps.during(step, [member], () => this.requester.run(addressed));
+    const send = () => this.concurrency.underLoad(step, () => this.requester.run(addressed));
+    return this.faultSteps.during(step, [member], send);
   }
 
   private async act(step: ClusterStep, isAlone: boolean): Promise<void> {
-    const { members, execution, watches } = this;
-    const next = this.plan.steps[this.stepCount] ?? { f: 'recover' };
-    if (isFault(step)) return this.faultSteps.inject(step, next, isAlone);
-    switch (step.f) {
-      case 'recover':
-        return this.faultSteps.recover(step);
-      case 'damage':
-        return this.faultSteps.damage(step);
-      case 'tamper':
-        return this.faultSteps.tamper(step);
-      case 'unsafeChanges':
-        await tryUnsafeChanges(
-          execution,
-          members,
-          await members.present(step.member),
-          this.options.limits.isStrict,
-        );
-        return this.membership.expectRoles();
-      case 'inspect':
-        return this.requester.contention.isActive ? undefined : this.inspection.run();
-      case 'manyLeases':
-        if (members.serving.length === 0) await members.recover();
-        return this.bulkLeases.grant(step.count, members.serving);
-      case 'stall':
-      case 'resume':
-        execution.lines.push(`${step.f} the client of the stream "${step.stream}"`);
-        return watches.read(step.f === 'resume', step.stream);
-      case 'lead':
-        return members.lead(await members.chosen(step.member));
-      case 'upgrade':
-        return members.upgrade(await members.present(step.member));
-      case 'wait':
-        execution.lines.push(`wait ${step.ms} ms`);
-        return execution.sleep(step.ms);
-      case 'fill':
-        return this.requester.fill();
-      case 'progress':
-        if (!(await execution.sender.requestsProgress(members.serving[0]))) return undefined;
-        if (watches.all.length > 0) execution.lines.push('request progress on every watch stream');
-        return watches.requestProgress();
-      case 'unwatch':
-        return watches.unwatch(step);
-      case 'close':
-        execution.lines.push(
-          `close ${step.stream ? `the stream "${step.stream}"` : 'all streams'}`,
-        );
-        return watches.close(step.stream);
-      case 'check':
-        return execution.sleep(SETTLE_MS).then(() => this.checkWatches(true));
-      case 'compare':
-        await this.faultSteps.recover({ f: 'recover' });
-        await this.requester.contention.finish();
-        return this.asCheck(() => this.checkState());
-      case 'until':
-        return this.requester.until(step.key, step.isGone === true);
-      case 'section':
-        return;
-      case 'activity':
-      case 'traffic':
-      case 'diverge':
-      case 'elect':
-        throw new Undecided(`${step.f} needs a cluster with a ledger`);
-      case 'force':
-      case 'restore':
-        return this.rebuild(step);
-      default:
-        return this.membership.change(step);
+    if (step.f === 'check') {
+      await this.execution.sleep(SETTLE_MS);
+      await this.checkWatches(true);
+    } else if (step.f === 'compare') {
+      await this.faultSteps.recover({ f: 'recover' });
+      await this.requester.contention.finish();
+      await this.asCheck(() => this.checkState());
+    } else {
+      const next = this.plan.steps[this.stepCount] ?? { f: 'recover' };
+      await this.clusterSteps.run(step, next, isAlone);
     }
   }
 
-  /** The new cluster must have only its own members, and all other state of the old one. */
-  private async rebuild(step: RebuildStep): Promise<void> {
-    const { members, contents } = this;
-    await members.recover();
-    const parts = { ...(await contents.read(members.serving[0]!))?.parts };
-    delete parts.members;
-    await rebuild(this.execution, members, step);
-    if (step.bump) this.model.bump(step.bump);
-    await this.membership.expectRoles();
-    for (const member of members.serving)
-      await contents.assertUnchanged({ parts }, member, members.serving);
-  }
-
   private async checkAll(): Promise<void> {
-    const { members, membership, execution, options } = this;
+    const { members, membership, execution, options, concurrency } = this;
     if (options.lastPhase === 'steps' && !options.isLive) return execution.sleep(EXIT_DELAY_MS);
     this.phase = 'checks';
     if (this.plan.steps.some(({ f }) => (membershipChanges as readonly string[]).includes(f))) {
       await membership.expectRoles();
       for (const learner of members.withRole('learner')) await membership.promote(learner);
     }
+    await concurrency.complete();
     await this.checkState();
     if (options.isLive) return revokeLeases(execution, 0, this.requester.created);
     await this.background.assertKept(members.serving[0]!);
-    this.history.check(this.model, this.isKnown);
+    this.history.check(this.isKnown);
+    concurrency.check(this.isKnown);
     if (options.lastPhase === 'checks')
       return execution.sleep(Math.max(0, this.lastChangeMs + EXIT_DELAY_MS - performance.now()));
     this.phase = 'probes';
     if (members.serving.length > 1 && execution.uses('leases') && !options.isKubernetes)
       await probeRevocation(execution, members.serving, this.requester.created, this.contents);
-    await new Probes(execution, members, this.watches, options.limits).run();
+    await new Probes(execution, members, this.watches, concurrency, options.limits).run();
     await this.bulkLeases.assertExpired(members.serving);
     execution.assertAlive();
   }
@@ -408,6 +360,9 @@ class Case {
     const { execution, members, model } = this;
     try {
       if (delayMs > 0) await execution.sleep(delayMs);
+      // A wrong response proves itself, so a later timeout or doubt must not hide it.
+      const isDoubtful = error === undefined || error.failure.isTimeout === true;
+      if (isDoubtful && this.phase !== 'probes') this.concurrency.check(this.isKnown);
       // Members that judge permissions differently also diverge, but that is the effect.
       if (!error?.failure.step || isAboutPermissions(error.failure) || !model.isOn)
         return undefined;
@@ -416,7 +371,8 @@ class Case {
         await assertNoWriteMissing(execution, members, model, this.allKeys);
       }
       // Unlike a mismatch with an adopted state, a violation of these rules proves itself.
-      if (model.adoptedAt > 0) this.history.check(model, this.isKnown);
+      if (model.adoptedAt > 0) this.history.check(this.isKnown);
+      if (model.adoptedAt > 0) this.concurrency.check(this.isKnown);
       const { failure, sinceMs, correct, untilMs } = error;
       const kind = await kindOfMissedWrites(execution, model, failure);
       return kind && new CaseFailure({ ...failure, kind }, sinceMs, correct, untilMs);

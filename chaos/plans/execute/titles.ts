@@ -12,6 +12,10 @@ const facts: Partial<Record<Symptom, string>> = {
   'written-twice-nested': 'A transaction with a nested delete changes one key twice',
   'written-twice-open': 'A transaction with an open-ended delete changes one key twice',
   'stale-comparison': 'A transaction without operations compares stale data',
+  'blocked:events': 'A member delivered no events while another party was silent',
+  'blocked:expiry': 'A lease did not expire while another party was silent',
+  'blocked:writes': 'A member served no writes while another party was silent',
+  'blocked:reads': 'A member served no reads while another party was silent',
 };
 
 const predicates: Readonly<Record<Difference, string>> = {
@@ -44,6 +48,7 @@ const predicates: Readonly<Record<Difference, string>> = {
   'ignored-validity': 'is served although it is invalid',
   'no-response': 'keeps failing although its member serves reads',
   hang: 'gets no response from a healthy member',
+  stale: 'misses a write that had completed before it began',
   uneven: 'is served by one member and rejected by another',
   'unexpectedly-served': 'is served although it must be rejected',
   'unexpectedly-rejected': 'is rejected although it is valid',

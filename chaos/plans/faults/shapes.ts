@@ -16,7 +16,6 @@ import type { Capability } from '../../cluster/targets/target';
 import {
   byName,
   count,
-  flag,
   listOf,
   memberOr,
   oneOf,
@@ -27,6 +26,7 @@ import {
   type Shape,
   type VariantOf,
 } from '../format/shapes';
+import { loaded } from '../format/trafficSteps';
 
 interface Row {
   readonly shape: RecordShape;
@@ -55,8 +55,7 @@ const loss = {
   seed: count,
 };
 
-/** With `isUnderLoad`, other clients write at full speed when the fault comes. */
-const lasting = { member, isUnderLoad: flag };
+const lasting = { member, ...loaded };
 
 /** A fault that is healed by `mendLinks` gets a cluster with proxies between its members. */
 export type Healing = 'start' | 'resume' | 'mendLinks';

@@ -49,6 +49,24 @@ export const kinds = {
     failureTitle: 'The same read gave two results at one revision',
     category: 'api',
   },
+  reusedRevision: {
+    kind: 'reused-revision',
+    failureTitle: 'A write got a revision that the store had already used',
+    category: 'data',
+    effect: 'An earlier write was lost, or two writes share one revision and confuse watches.',
+  },
+  uncausedChange: {
+    kind: 'uncaused-change',
+    failureTitle: 'A watch delivered a change that no request and no lease explains',
+    category: 'events',
+    effect: 'Keys change without a cause, or watchers are told that they did.',
+  },
+  blocked: {
+    kind: 'blocked-member',
+    failureTitle: 'A member stopped serving while another party was silent',
+    category: 'outage',
+    effect: 'One client or peer that hangs can stop the member for all other clients.',
+  },
   lingering: {
     kind: 'lingering-key',
     failureTitle: 'A key that should be gone still existed',

@@ -62,16 +62,18 @@ export function workOf({ cluster, steps }: Plan): Amounts {
   const requests = steps.filter(isRequest);
   const total = (amountOf: (step: RequestStep) => number): number =>
     sum(requests.map((step) => amountOf(step) * (step.times ?? 1) * (step.clients ?? 1)));
-  const waits = steps.map((step) => (step.afterMs ?? 0) + ('ms' in step ? step.ms : 0));
+  const waits = steps.map((step) => (step.afterMs ?? 0) + (('ms' in step && step.ms) || 0));
   return {
     flags: cluster.flags?.length ?? 0,
     'initial keys': cluster.keys ?? 0,
     requests:
       total((step) => (step.f === 'scan' ? step.value.times : 1)) +
-      sum(steps.map((step) => (step.f === 'manyLeases' ? step.count : 0))),
+      sum(steps.map((step) => (step.f === 'manyLeases' ? step.count : 0))) +
+      sum(steps.map((step) => (step.f === 'workload' && step.requests) || 0)),
     'bytes to send':
       total((step) => JSON.stringify(step, encode).length + (step.padding ?? 0)) +
-      sum(steps.flatMap((step) => (step.f === 'diverge' ? step.valueSizes : []))),
+      sum(steps.flatMap((step) => (step.f === 'diverge' ? step.valueSizes : []))) +
+      sum(steps.map((step) => (step.f === 'silence' && step.bytes) || 0)),
     // `cancelMs` is only a deadline, which a request to a healthy store does not reach.
     'ms of waiting': sum(waits),
   };

@@ -29,6 +29,7 @@ import {
   type Shape,
   type VariantOf,
 } from './shapes';
+import { firstProgress, loaded, trafficSteps } from './trafficSteps';
 import { requestShapes, type Request } from './requestShapes';
 import type { Symptom } from './symptoms';
 
@@ -52,6 +53,8 @@ export const clusterShape = record(
     flags: listOf(text),
     /** How many keys the store gets before the first step. Only `scan` reads them. */
     keys: count,
+    /** Whether the members start with the data of a long life; see `execute/agedData.ts`. */
+    aged: flag,
     /** If set, a ledger checks the store in place of the model; see `ledgerSteps.ts`. */
     ledger: ledgerShape,
   },
@@ -77,6 +80,7 @@ const timing = {
 /** How a request is sent. Shrinking removes these fields in this order. */
 const delivery = {
   ...timing,
+  ...loaded,
   fault: stepFault,
   /** The client gives up after this time. */
   cancelMs: count,
@@ -108,9 +112,10 @@ export const label = { kind: text, title: text, category, traits: listOf(text) }
 const clusterSteps = {
   ...lastingShapes,
   ...ledgerSteps,
+  ...trafficSteps,
   damage,
   /** The leader gets the request, unless it is the changed member or `atFollower` is set. */
-  ...each(membershipChanges, record({}, { member, atFollower: flag })),
+  ...each(membershipChanges, record({}, { ...loaded, member, atFollower: flag })),
   /** Asks this member for membership changes that it must reject. */
   unsafeChanges: record({}, { member }),
   /** Alters a value in a member's files, expects the store to notice, and replaces the member. */
@@ -123,7 +128,7 @@ const clusterSteps = {
   manyLeases: record({ count: within('a number from 1 to 5000', 1, 5_000) }),
   /** Stops reading the watch stream with this name, or goes on with it. */
   ...each(['stall', 'resume'], record({ stream: text })),
-  lead: record({}, { member }),
+  lead: record({}, { ...loaded, member }),
   /** Restarts a member with the newer of the target's two versions. */
   upgrade: record({}, { member }),
   /** Writes until the store is over its quota. */
@@ -146,7 +151,7 @@ const clusterSteps = {
   /** Like `force`, but from a backup of the first. It skips and compacts `bump` revisions. */
   restore: record({ members: someMembers(9) }, { bump: few }),
   /** Heals all faults. `bySnapshot` first makes the others drop the entries that were missed. */
-  recover: record({}, { bySnapshot: flag, fault: stepFault }),
+  recover: record({}, { ...loaded, ...firstProgress, bySnapshot: flag, fault: stepFault }),
   wait: record({ ms: count }),
 };
 
@@ -179,8 +184,20 @@ export function isFault(step: Step): step is StepOf<FaultName> {
 /** Whether a step is a fault, or has one. */
 export function hasFault(step: Step): boolean {
   return (
-    isFault(step) || 'fault' in step || /^(?:damage|tamper)$/.test(step.f) || step.f in ledgerSteps
+    isFault(step) ||
+    'fault' in step ||
+    /^(?:damage|tamper|silence)$/.test(step.f) ||
+    step.f in ledgerSteps
   );
+}
+
+export function isUnderLoad(step: Step): boolean {
+  return 'isUnderLoad' in step && step.isUnderLoad === true;
+}
+
+/** Whether a step needs the clients and watches of the traffic, whose writes take revisions. */
+export function needsTraffic(step: Step): boolean {
+  return step.f in trafficSteps || isUnderLoad(step);
 }
 
 /** Returns the request of a step, without the fields that say how it is sent. */
@@ -206,8 +223,9 @@ export const FILLED_KEY = 'full';
 export const SHORT_LEASE = '3';
 export const SHORT_TTL_SECONDS = 1;
 export const LONG_TTL_SECONDS = 600;
-/** The ids of `manyLeases` begin here. The model does not follow those leases. */
+/** The ids of `manyLeases` and of the traffic begin here. The model does not follow these. */
 export const FIRST_BULK_LEASE = 1_000_000n;
+export const FIRST_TRAFFIC_LEASE = 1_800_000n;
 export const isBulkLease = (id: bigint): boolean => id / FIRST_BULK_LEASE === 1n;
 /** This user never logs in, but sends a token that the store has not issued. */
 export const FORGER = '(a forged token)';

@@ -48,6 +48,11 @@ const withoutSubject = {
   'wrong-revision': 'counting',
   'older-revision': 'revisionsBack',
   'no-revision': 'headers',
+  'reused-revision': 'reused revision',
+  'early-expiry': 'early expiry',
+  'uncaused-change': 'uncaused change',
+  'phantom-write': 'phantom write',
+  'doubled-write': 'doubled write',
 } as const;
 
 /** The subject is the name of a request. The model compares these fields of its response. */
@@ -85,6 +90,7 @@ const ofRequests = {
   'ignored-validity': 'served despite request of',
   'no-response': 'no',
   hang: 'hang of',
+  stale: 'stale',
   uneven: 'uneven',
   'unexpectedly-served': 'served',
   'unexpectedly-rejected': 'rejected',
@@ -108,6 +114,13 @@ const stateParts = [
 ] as const;
 export type StatePart = (typeof stateParts)[number];
 
+/** What a member must keep doing while a quorum is healthy. */
+export const progressKinds = ['events', 'expiry', 'writes', 'reads'] as const;
+export type ProgressKind = (typeof progressKinds)[number];
+
+/** The symptoms of a wrong revision in a header. */
+export const headerSymptoms = ['wrong-revision', 'older-revision', 'no-revision'] as const;
+
 const roles = ['voter', 'learner', 'removed'] as const;
 export type Role = (typeof roles)[number];
 
@@ -121,6 +134,7 @@ export type Symptom =
   | keyof typeof withoutSubject
   | `${Difference}:${Request['f']}`
   | `${'diverged' | 'changed'}:${StatePart}`
+  | `blocked:${ProgressKind}`
   | `uneven-change:from-${Role}-to-${Role}`
   | `${(typeof openFamilies)[number]}:${string}`;
 
@@ -153,6 +167,7 @@ const declared: readonly Symptom[] = [
   ...(Object.keys(withoutSubject) as Symptom[]),
   ...withSubjects(Object.keys(ofRequests), requestNames),
   ...withSubjects(['diverged', 'changed'], stateParts),
+  ...withSubjects(['blocked'], progressKinds),
   ...roles.flatMap((from) => roles.map((to) => `uneven-change:from-${from}-to-${to}` as const)),
   ...withSubjects(['watch'], [...Object.keys(findingKinds), 'excess-watch-response']),
 ];
@@ -160,7 +175,7 @@ const declared: readonly Symptom[] = [
 /** Returns the symptoms by which a plan shows a wrong field, or a violated rule for watches. */
 export function symptomsOfField(field: string): readonly Symptom[] {
   if (field === 'version') return ['wrong-versions'];
-  if (field === 'revision') return ['wrong-revision', 'older-revision', 'no-revision'];
+  if (field === 'revision') return headerSymptoms;
   if (field === 'watch-atomic') return ['watch:split'];
   // Any other field says what a request has done, which a plan must know.
   if (!/^(?:create|mod|(?:keys-only-)?lease|count|more|deleted)$/.test(field)) return [];

@@ -13,6 +13,7 @@ import { nameOfFlag } from './flags';
 import {
   isFault,
   isRequest,
+  isUnderLoad,
   membershipChanges,
   requestOf,
   SHORT_LEASE,
@@ -21,6 +22,7 @@ import {
   type Step,
   type StepOf,
 } from './plan';
+import type { ChoreName, Party } from './trafficSteps';
 
 const featuresByName: Partial<Record<Step['f'], FeatureName>> = {
   txn: 'transactions',
@@ -44,12 +46,30 @@ const featuresByName: Partial<Record<Step['f'], FeatureName>> = {
   inspect: 'inspection',
   manyLeases: 'manyLeases',
   stall: 'slowWatches',
+  workload: 'traffic',
+  silence: 'silence',
   activity: 'kill',
   traffic: 'messages',
   diverge: 'messages',
   elect: 'messages',
   ...Object.fromEntries(inspections.map((f) => [f, 'maintenance'])),
   ...Object.fromEntries(membershipChanges.map((f) => [f, 'membership'])),
+};
+
+export const featuresOfParties: Partial<Record<Party, FeatureName>> = {
+  peer: 'pause',
+  learner: 'membership',
+  database: 'database',
+};
+
+export const featuresOfChores: Partial<Record<ChoreName, FeatureName>> = {
+  compact: 'compaction',
+  compactPhysically: 'compaction',
+  defragment: 'maintenance',
+  snapshot: 'maintenance',
+  hashKv: 'maintenance',
+  lead: 'leadership',
+  remove: 'membership',
 };
 
 /** Returns the ids of the leases that a request uses. */
@@ -70,7 +90,8 @@ export const featuresOfStep = cached((step: Step): readonly FeatureName[] => {
   const isNested = step.f === 'txn' && traitsOfRequest(step).includes('txn: nested');
   const found: readonly (FeatureName | false | undefined)[] = [
     isFault(step) ? step.f : featuresByName[step.f],
-    isFault(step) && step.isUnderLoad === true && 'load',
+    isUnderLoad(step) && (isFault(step) ? 'load' : 'traffic'),
+    ...(step.f === 'silence' ? featuresOfSilence(step) : []),
     step.f === 'access' && (isSwitch ? 'auth' : 'users'),
     isNested && 'nesting',
     leaves.some(({ f, value }) => f === 'range' && value.revision) && 'history',
@@ -79,11 +100,16 @@ export const featuresOfStep = cached((step: Step): readonly FeatureName[] => {
     step.afterMs !== undefined && 'concurrency',
     'via' in step && (step.via === 'gateway' ? 'gateway' : 'metadata'),
     'cancelMs' in step && 'cancellation',
-    'clients' in step ? 'contention' : 'times' in step && 'repetition',
+    isRequest(step) && 'clients' in step ? 'contention' : 'times' in step && 'repetition',
   ];
   const ofFault = 'fault' in step && step.f !== 'activity' ? featuresOfFault(step.fault) : [];
   return [...found.filter((name) => typeof name === 'string'), ...ofFault];
 });
+
+function featuresOfSilence({ of, chores = [] }: StepOf<'silence'>): readonly FeatureName[] {
+  const ofParties = of.flatMap((party) => featuresOfParties[party] ?? []);
+  return [...new Set([...ofParties, ...chores.flatMap(({ f }) => featuresOfChores[f] ?? [])])];
+}
 
 export function featuresOfFault(fault: StepFault | undefined): readonly FeatureName[] {
   if (fault === undefined) return [];
@@ -92,13 +118,15 @@ export function featuresOfFault(fault: StepFault | undefined): readonly FeatureN
   return selectsCall(fault) ? [...new Set([...features, 'fileCalls' as const])] : features;
 }
 
-export function featuresOfCluster({ flags = [], tls, keys }: ClusterPlan): readonly FeatureName[] {
+export function featuresOfCluster(cluster: ClusterPlan): readonly FeatureName[] {
+  const { flags = [], tls, keys, aged } = cluster;
   const isLimit = (flag: string): boolean => /^--max-(?:txn-ops|request-bytes)\b/.test(flag);
   const found: readonly (FeatureName | false)[] = [
     flags.length > 0 && 'flags',
     flags.some(isLimit) && 'limits',
     tls === true && 'tls',
     keys !== undefined && 'data',
+    aged === true && 'aged',
   ];
   return found.filter((name) => name !== false);
 }
@@ -106,14 +134,18 @@ export function featuresOfCluster({ flags = [], tls, keys }: ClusterPlan): reado
 /** Returns labels such as `txn: put with lease`. Steps with the same labels count as alike. */
 export const traitsOfStep = cached((step: Step): readonly string[] => {
   const fault = 'fault' in step && step.fault ? [`with ${step.fault.f}`] : [];
-  return [...traitsWithoutFault(step), ...fault];
+  return [...traitsWithoutFault(step), ...(isUnderLoad(step) ? ['under load'] : []), ...fault];
 });
 
 function traitsWithoutFault(step: Step): readonly string[] {
   if ('direction' in step) return [step.f, 'one-way'];
   if ('bySnapshot' in step) return [step.f, 'by snapshot'];
   if ('atFollower' in step) return [step.f, 'at a follower'];
-  if ('isUnderLoad' in step) return [step.f, 'under load'];
+  if (step.f === 'workload') return [step.f, ...step.kinds.map((kind) => `concurrent ${kind}`)];
+  if (step.f === 'silence') {
+    const chores = (step.chores ?? []).map(({ f }) => `beside ${f}`);
+    return [step.f, ...step.of.map((party) => `silent ${party}`), ...chores];
+  }
   if (!isRequest(step)) return [step.f];
   const { user, via, cancelMs, padding, times, clients } = step;
   const request = requestOf({ ...step, padding: 0 });
@@ -168,14 +200,15 @@ export function causesOfServing(served: Step, steps: readonly Step[]): readonly 
 }
 
 export function traitsOfCluster(cluster: ClusterPlan): readonly string[] {
-  const { members, flags = [], tls, keys } = cluster;
-  const others = [members > 1 && 'several members', tls && 'tls', keys && 'data'];
+  const { members, flags = [], tls, keys, aged } = cluster;
+  const others = [members > 1 && 'several members', tls && 'tls', keys && 'data', aged && 'aged'];
   return [...flags.map(nameOfFlag), ...others.filter((trait) => typeof trait === 'string')];
 }
 
-export function describeCluster({ members, flags = [], tls, keys }: ClusterPlan): string {
+export function describeCluster({ members, flags = [], tls, keys, aged }: ClusterPlan): string {
   const size = members === 1 ? '1 member' : `${members} members`;
-  return [size, tls && 'TLS', keys && `${keys} keys`, flags.join(' ')].filter(Boolean).join(', ');
+  const parts = [size, aged && 'aged', tls && 'TLS', keys && `${keys} keys`, flags.join(' ')];
+  return parts.filter(Boolean).join(', ');
 }
 
 /** Abbreviates the padding of values. With `x{100,}`, megabytes would overflow the stack. */

@@ -21,7 +21,15 @@ import { beside } from '../../time/quiet';
 import { unlessAborted } from '../../time/wait';
 import type { Scope } from '../draw/drawPlan';
 import { fittedOrReason } from '../format/fit';
-import { hasFault, isRequest, requestOf, restart, type Plan, type Step } from '../format/plan';
+import {
+  hasFault,
+  isRequest,
+  needsTraffic,
+  requestOf,
+  restart,
+  type Plan,
+  type Step,
+} from '../format/plan';
 import type { Shown } from '../format/planFile';
 import { access } from '../draw/requests';
 import { without } from '../format/shapes';
@@ -175,7 +183,11 @@ class ControlRuns {
     // A restart needs earlier steps whose effect may outlast it. It would end a stream or a race.
     const at = this.shows.phase === 'steps' ? steps.length - 1 : steps.length;
     const isInterruptible = (step: Step): boolean =>
-      !hasFault(step) && step.f !== 'watch' && step.afterMs === undefined && !('clients' in step);
+      !hasFault(step) &&
+      !needsTraffic(step) &&
+      step.f !== 'watch' &&
+      step.afterMs === undefined &&
+      !('clients' in step);
     if (at < 1 || !steps.every(isInterruptible)) return { onThreeMembers };
     const restarted = { ...plan, steps: steps.toSpliced(at, 0, ...restart) };
     return { onThreeMembers, afterRestart: await this.recurs(restarted) };

@@ -1,8 +1,13 @@
 /** Counts the cases in which each feature came before each other one. */
 import type { Scope } from '../draw/drawPlan';
-import { featureNames, features, type FeatureName } from '../draw/features';
+import { featureNames, features, withoutTraffic, type FeatureName } from '../draw/features';
 import type { Step } from '../format/plan';
 import { featuresOfStep } from '../format/traits';
+
+function excludes(one: FeatureName, other: FeatureName): boolean {
+  const { excludes: excluded, isOfTraffic = false } = features[one];
+  return excluded === other || (isOfTraffic && withoutTraffic.includes(other));
+}
 
 export class Coverage {
   private readonly counts = new Map(
@@ -35,7 +40,7 @@ export class Coverage {
       featureNames
         .filter((b, j) => (isOrdered ? a !== b : i < j))
         .filter((b) => together.some((names) => names.has(a) && names.has(b)))
-        .filter((b) => features[b].excludes !== a && features[a].excludes !== b)
+        .filter((b) => !excludes(a, b) && !excludes(b, a))
         .map((b) => [a, b] as const),
     );
     const missing = pairs.filter(

@@ -1,6 +1,6 @@
 /** The features and options that name a defect of `explore`. Signatures hold them. */
 import type { FeatureName } from '../draw/features';
-import { requestOf } from '../format/plan';
+import { requestOf, type Plan } from '../format/plan';
 import { featuresOf } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
 import { isSelfExplaining } from '../format/symptoms';
@@ -17,6 +17,8 @@ const incidental: readonly FeatureName[] = [
   'inspection',
   'flags',
   'load',
+  'traffic',
+  'silence',
   'transactions',
 ];
 
@@ -38,6 +40,13 @@ function optionsOf({ step, dependsOnRequest }: Failure): readonly string[] {
   return options.filter((option) => option !== 'txn' && option !== 'nested txn');
 }
 
-export function needsOf({ failure, used }: Counterexample): readonly string[] {
-  return isSelfExplaining(failure.symptom) ? [] : [...ingredientsOf(used), ...optionsOf(failure)];
+/** Returns who is silent in a plan, and beside which chores, which tells one hang from another. */
+function silencesOf({ steps }: Plan): readonly string[] {
+  const traits = steps.filter(({ f }) => f === 'silence').flatMap(traitsOfStep);
+  return [...new Set(traits.filter((trait) => /^(?:silent|beside) /.test(trait)))].sort().reverse();
+}
+
+export function needsOf({ failure, used, plan }: Counterexample): readonly string[] {
+  if (isSelfExplaining(failure.symptom)) return [];
+  return [...ingredientsOf(used), ...silencesOf(plan), ...optionsOf(failure)];
 }

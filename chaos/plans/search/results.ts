@@ -60,7 +60,7 @@ export function triggerOf(steps: readonly Step[]): Trigger {
     step.f === 'call'
       ? !needsRoot(step)
       : isEtcdRequest(step) ||
-        /^(?:watch|scan|claimCompaction|wait|fill|progress|unwatch|compare)$/.test(step.f);
+        /^(?:watch|scan|claimCompaction|wait|fill|progress|unwatch|compare|workload)$/.test(step.f);
   // Without a step, the failure comes from the cluster's settings.
   return steps.length > 0 && steps.every(isOrdinary) ? 'client' : 'administrator';
 }
@@ -301,11 +301,18 @@ export function notesOf({ coverage, doubts, totals }: Search, scope: Scope): rea
   const rest = missing.length === 0 ? '' : `; more --minutes would add ${listed(missing, 3)}`;
   return [
     `explore: ${groupDigits(totals.cases)} generated tests covered ${covered}${rest}`,
+    `explore: ${describeShare(totals)}`,
     ...(absent.length > 0 ? [`explore: not drawn on this target: ${listed(absent)}`] : []),
     ...(doubts.length > 0
       ? [`explore: ${counted(doubts.length, 'test')} had no verdict; see explore/inconclusive.txt`]
       : []),
   ];
+}
+
+function describeShare({ answered, compared }: Search['totals']): string {
+  const percent = answered === 0 ? 0 : Math.floor((100 * compared) / answered);
+  const share = `${percent}% of ${groupDigits(answered)} responses were compared with the model`;
+  return compared < answered ? `${share}; for the others, it lacked the state or a rule` : share;
 }
 
 /** Returns the steps of each case that had no verdict, and the reason. */

@@ -8,6 +8,7 @@ import type { Random } from '../../time/random';
 import { SAMPLE_MS } from '../../time/schedule/admission';
 import type { Turn } from '../../time/schedule/job';
 import { pause } from '../../time/wait';
+import { judgingFirst } from '../draw/traffic';
 import { hasFault, type Plan } from '../format/plan';
 import { isOfEnvelope } from '../format/symptoms';
 import type { CaseResult } from '../execute/caseResult';
@@ -58,6 +59,9 @@ const usualBudget: Budget = { members: 300, ms: 240_000 };
 const UNFILTERED_EVERY = 8;
 /** One case in this many is derived from a stored plan. */
 const DERIVED_EVERY = 9;
+/** One case in this many has traffic. The first such one is among the five of a quick run. */
+const TRAFFIC_EVERY = 5;
+const FIRST_WITH_TRAFFIC = 3;
 /** The search gives up once this many cases, and half of all, have had no verdict. */
 const DOUBTS_MAX = 12;
 /** A breadth-first search has done its first slice after this many cases. */
@@ -69,6 +73,12 @@ const WAITING_MAX = 4;
 /** However little time is left, a failure gets a few runs. */
 const SHRINK_MS_MIN = 3_000;
 
+/** The sources of some of the cases, in place of the usual one. */
+interface OtherPlans {
+  readonly derived?: fc.Arbitrary<Plan> | undefined;
+  readonly traffic?: fc.Arbitrary<Plan> | undefined;
+}
+
 /**
  * Draws each case from its number and the seed, whatever the machine and the earlier cases. Most
  * cases also avoid the known defects, and what `withoutFlaws` removes.
@@ -77,12 +87,15 @@ export function drawing(
   plans: fc.Arbitrary<Plan>,
   random: Random,
   withoutFlaws = (plan: Plan): Plan => plan,
-  derived?: fc.Arbitrary<Plan>,
+  { derived, traffic }: OtherPlans = {},
 ): Choose {
   return (number, known) => {
     const seed = random.stream(String(number)).integer(2 ** 31);
-    const source = (number % DERIVED_EVERY === 0 && derived) || plans;
-    const plan = fc.sample(source, { seed, numRuns: 1 })[0]!;
+    const isDerived = number % DERIVED_EVERY === 0;
+    const hasTraffic = number % TRAFFIC_EVERY === FIRST_WITH_TRAFFIC;
+    const source = (isDerived && derived) || (hasTraffic && traffic) || plans;
+    const drawn = fc.sample(source, { seed, numRuns: 1 })[0]!;
+    const plan = traffic ? judgingFirst(seed % 2 === 0 ? 'writes' : 'reads', drawn) : drawn;
     if (number % UNFILTERED_EVERY === 0) return { plan };
     return { plan: avoiding(known, withoutFlaws(plan)) };
   };

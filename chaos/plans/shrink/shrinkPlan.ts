@@ -155,7 +155,10 @@ export function onFewerMembers(plan: Plan, sizes: readonly number[]): readonly P
 function onOneMember(step: Step): Step | [] {
   const needsNoPeers = (one: Step): boolean =>
     featuresOfStep(one).every((name) => features[name].cost !== 'peers');
-  return [step, without(step, 'fault')].find(needsNoPeers) ?? [];
+  if (step.f !== 'silence') return [step, without(step, 'fault')].find(needsNoPeers) ?? [];
+  const of = step.of.filter((party) => party !== 'peer' && party !== 'learner');
+  const chores = step.chores?.filter((chore) => needsNoPeers({ ...step, of, chores: [chore] }));
+  return { ...step, of, ...(chores && { chores }) };
 }
 
 /** Returns the plan on fewer members, and on a cluster without any option. */
@@ -168,7 +171,7 @@ function smallerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] 
 
 function simplerClusters(plan: Plan, sizes: readonly number[]): readonly Plan[] {
   const clusters = [
-    ...withoutOneOf(plan.cluster, ['tls', 'keys', 'flags']),
+    ...withoutOneOf(plan.cluster, ['aged', 'tls', 'keys', 'flags']),
     ...withLessOf(plan.cluster, ['keys']),
   ];
   return [...smallerClusters(plan, sizes), ...clusters.map((cluster) => ({ ...plan, cluster }))];

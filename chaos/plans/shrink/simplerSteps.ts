@@ -9,7 +9,7 @@ import {
 import { simplerMessages } from '../calls/text';
 import { hasOperations } from '../draw/transactions';
 import { lastingFaults, type LastingFault, type StepFault } from '../faults/shapes';
-import { deliveryFields, isFault, isRequest, type Step } from '../format/plan';
+import { deliveryFields, isFault, isRequest, type Step, type StepOf } from '../format/plan';
 import { isTxnOperation } from '../format/requestShapes';
 import { without } from '../format/shapes';
 import { simplerLists } from './simplerLists';
@@ -23,7 +23,7 @@ export interface StepLimits {
 
 const optionalFields = [
   ...deliveryFields,
-  'isUnderLoad',
+  'first',
   'bySnapshot',
   'atFollower',
   'direction',
@@ -41,14 +41,17 @@ export function simplerSteps(step: Step, { keepsRequests, unsynced }: StepLimits
     'fault' in step && step.fault !== undefined ? simplerFaults(step.fault, unsynced) : [];
   const plainer = [
     ...withoutOneOf(step, optionalFields),
-    ...withLessOf(step, ['times', 'padding', 'count']),
+    ...withLessOf(step, ['times', 'padding', 'count', 'bytes']),
     ...fault.map((one) => ({ ...step, fault: one }) as Step),
   ];
   if (isFault(step) && lastingFaults[step.f].healedBy === 'start')
     return [...plainer, ...simplerFaults(step, unsynced)];
+  // Fewer clients or requests would only make a race rarer.
+  if (step.f === 'workload') return shorter(step.kinds).map((kinds) => ({ ...step, kinds }));
+  if (step.f === 'silence') return [...simplerSilences(step), ...plainer];
   if (step.f === 'compare') return [{ f: 'recover' }];
   if (step.f === 'diverge')
-    return simplerLists(step.valueSizes, () => []).map((valueSizes) => ({ ...step, valueSizes }));
+    return shorter(step.valueSizes).map((valueSizes) => ({ ...step, valueSizes }));
   if (keepsRequests || !isRequest(step)) return plainer;
   if (step.f === 'call')
     return [...plainer, ...simplerMessages(step.request).map((request) => ({ ...step, request }))];
@@ -67,6 +70,18 @@ export function simplerSteps(step: Step, { keepsRequests, unsynced }: StepLimits
       ? simplerRequests({ ...step, f: 'range' }).map((one) => ({ ...one, f: step.f }) as Step)
       : simplerRequests(step);
   return [...plainer, ...requests.map((request) => ({ ...request, ...delivery }))];
+}
+
+function shorter<T>(list: readonly T[]): readonly (readonly T[])[] {
+  return simplerLists(list, () => []);
+}
+
+function simplerSilences(step: StepOf<'silence'>): readonly Step[] {
+  return [
+    ...shorter(step.of).map((of) => ({ ...step, of })),
+    ...shorter(step.chores ?? []).map((chores) => ({ ...step, chores })),
+    ...withoutOneOf(step, ['member', 'ms', 'bytes']),
+  ];
 }
 
 export function withoutOneOf<T extends object>(object: T, fields: readonly string[]): readonly T[] {

@@ -34,6 +34,7 @@ const synonyms: Readonly<Record<string, readonly string[]>> = {
     Object.entries(stepFaults).map(([f, row]) => [`with ${f}`, row.conditions]),
   ),
   'under load': ['write', 'under load'],
+  workload: ['write', 'workload'],
   'by snapshot': ['snapshot'],
   fill: ['alarm', 'NOSPACE'],
   alarmRaise: ['alarm'],

@@ -60,7 +60,7 @@ const commonSkips = ['lists-while-the-database-disconnects', 'promoted-members-a
 
 const inventories: Record<Store, Inventory> = {
   reference: {
-    skippedFeatures: ['claims', 'gateway'],
+    skippedFeatures: ['claims', 'database', 'gateway'],
     flags: words(`
       --backend=memory --snapshot-catchup-entries=1 --watch-progress-notify-interval=100ms
     `),
@@ -72,7 +72,7 @@ const inventories: Record<Store, Inventory> = {
     `),
   },
   etcd: {
-    skippedFeatures: ['claims'],
+    skippedFeatures: ['claims', 'database'],
     flags: words(`
       --auth-token-ttl=1 --auth-token=jwt,sign-method=HS256,priv-key={secretFile}
       --backend-batch-interval=10ms --backend-batch-interval=10s --backend-batch-limit=1

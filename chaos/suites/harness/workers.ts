@@ -22,7 +22,8 @@ import { noVerdict, OutOfTime, type RunTestOptions } from '../../stage';
 import { withoutUsers, type TargetChoice } from '../../cluster/targets/makeTarget';
 import { nodeArgs } from '../../cluster/targets/processes/reaper';
 import type { runSituation, SituationRun } from './situationRun';
-import type { KnownSymptoms } from '../../plans/triage/replay';
+import type { Failure } from '../../plans/execute/failure';
+import { mayGoPast, observe, type KnownSymptoms } from '../../plans/triage/replay';
 
 /** What a worker can do, with the part of the options that can be sent to another process. */
 export interface Tasks {
@@ -112,10 +113,21 @@ export class Workers implements AsyncDisposable {
   };
 
   /** Returns a function that runs each case as this executor would, on a new cluster. */
-  caseRunnerOf({ options }: Executor): RunCase {
-    const { isKubernetes, hasOwnKeys = false, fixedFlags = [], directory, signal } = options;
+  caseRunnerOf(executor: Executor): RunCase {
+    const {
+      isKubernetes,
+      hasOwnKeys = false,
+      fixedFlags = [],
+      directory,
+      signal,
+    } = executor.options;
     return async (plan, knownSymptoms, onFailure) => {
       signal.throwIfAborted();
+      // This executor has the aged data, which a run builds only once.
+      if (plan.cluster.aged) {
+        const goesPast = (failure: Failure): boolean => mayGoPast(knownSymptoms, failure);
+        return observe(executor, plan, { goesPast, onOther: onFailure });
+      }
       const task = { plan, knownSymptoms, isKubernetes, hasOwnKeys, fixedFlags, directory };
       const outcome = await this.run('case', task, { signal });
       if (typeof outcome === 'string') return unrunCase(outcome);

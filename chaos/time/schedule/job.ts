@@ -61,6 +61,8 @@ export interface Turn {
   readonly mayShrink: (hasDoneSlice: boolean) => boolean;
   /** How long shrinking may go on. Without a deadline, the worst failures get their own time. */
   readonly shrinkMsLeft: (isAmongWorst?: boolean) => number;
+  /** The time until the job is stopped. Default: it has no deadline. */
+  readonly msLeft?: () => number;
   /** Whether other jobs wait for CPU time. */
   readonly isContested: () => boolean;
 }

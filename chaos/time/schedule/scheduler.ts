@@ -210,6 +210,7 @@ export class Scheduler {
         if (isAmongWorst && limit === undefined) return usualShrinkSeconds.worst * 1_000;
         return this.shrinkEndMs - performance.now();
       },
+      msLeft: () => this.endMs - performance.now(),
       isContested: () =>
         this.queue.some((job) => job.kind !== 'repeat' && !this.isAlone(job)) ||
         (this.isFirstRound && this.running.size > 1),

@@ -135,7 +135,7 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
     const companions =
       options.companions &&
       (await RunningCompanions.start({ ...options.companions, ...wait, names, directory }));
-    const token = `crucible-${randomUUID()}`;
+    const token = options.identity?.token ?? `crucible-${randomUUID()}`;
     const { certifiedUser: user, authority } = options;
     const isSecure = options.tls === true || user !== undefined;
     const hosts = options.samePorts ? [SECOND_HOST] : [];

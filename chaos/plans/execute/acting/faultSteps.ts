@@ -14,7 +14,7 @@ import { nameOfFlag } from '../../format/flags';
 import { kinds } from '../../format/kinds';
 import type { FaultName, MemberChoice, Plan, RequestStep, Step, StepOf } from '../../format/plan';
 import { REFUSAL_MS } from '../../ledger/runDamage';
-import type { Background } from '../sending/background';
+import type { Concurrency } from '../concurrency';
 import type { ContentsReader, Contents } from '../probing/contents';
 import { CaseFailure } from '../failure';
 import type { Members } from './members';
@@ -29,13 +29,13 @@ const LINGER_MS = 120;
 /** Longer than an election timeout, so that a leader who is not heard is replaced. */
 const DISTURBANCE_MS = 700;
 
-interface Parts {
+export interface FaultParts {
   readonly members: Members;
   readonly membership: Membership;
   readonly model: Model;
   readonly requester: Requester;
   readonly contents: ContentsReader;
-  readonly background: Background;
+  readonly concurrency: Concurrency;
 }
 
 export class FaultSteps {
@@ -50,14 +50,14 @@ export class FaultSteps {
   constructor(
     private readonly execution: Execution,
     private readonly plan: Plan,
-    private readonly parts: Parts,
+    private readonly parts: FaultParts,
   ) {}
 
   /** Injects a fault. If the next step heals it, the members must come back with the same state. */
   async inject(step: StepOf<FaultName>, next: Step, isAlone: boolean): Promise<void> {
-    const { members, model, contents, requester, background } = this.parts;
+    const { members, model, contents, requester, concurrency } = this.parts;
     const targets = await this.targetsOf(step.member ?? 0);
-    const isQuiet = isAlone && !step.isUnderLoad && !requester.hasLostWrite && !model.hasGaps;
+    const isQuiet = isAlone && !requester.hasLostWrite && !model.hasGaps;
     const source = targets.find((member) => members.serving.includes(member));
     const isRestart = next.f === 'recover' && isQuiet && source !== undefined;
     const before = isRestart ? await contents.read(source) : undefined;
@@ -65,12 +65,12 @@ export class FaultSteps {
       const states = await members.inject(step, targets);
       this.resolve(step, withState(step, states), states);
     };
-    if (step.isUnderLoad && members.serving.length > 0) {
-      model.beginGaps();
-      await background.underLoad(members.serving, inject);
-    } else await inject();
+    await concurrency.underLoad(step, inject);
     if ('direction' in step) await this.execution.sleep(DISTURBANCE_MS);
-    if (next.f !== 'recover') await members.settle();
+    if (next.f !== 'recover') {
+      await members.expectProgress({ when: 'during the fault' });
+      await members.settle();
+    }
     this.before = before && { contents: before, source: source! };
   }
 
@@ -85,6 +85,7 @@ export class FaultSteps {
     if (step.bySnapshot) await members.settle();
     await members.recover({
       snapshot: step.bySnapshot ? { hasShortLog } : undefined,
+      first: step.first,
       around: (heal) =>
         this.during(step, absent, async () => {
           await heal();
@@ -138,8 +139,9 @@ export class FaultSteps {
 
   /** Later steps could overwrite a difference, or be blamed for it. */
   private async assertAgreement(): Promise<void> {
-    const { members, contents, requester } = this.parts;
-    if (!requester.contention.isActive) await contents.assertAgreement(members.serving);
+    const { members, contents, requester, concurrency } = this.parts;
+    const isChanging = requester.contention.isActive || concurrency.traffic.isActive;
+    if (!isChanging) await contents.assertAgreement(members.serving);
   }
 
   /** A damaged member may refuse to serve, but must not serve wrong keys. It is then replaced. */

@@ -17,19 +17,33 @@ import { CaseFailure, failureOfPanic } from '../failure';
 import type { Execution } from '../execution';
 
 /** A write that changes nothing, but adds an entry to the log of any store. */
-const emptyWrite = update(`${ROOT}absent/a`, 1, '1');
+export const emptyWrite = update(`${ROOT}absent/a`, 1, '1');
 /** More entries than plans allow between two snapshots. */
 const SNAPSHOT_ENTRIES = 24;
 
 /** A member may first wait for a successor and then for its clients, several seconds each. */
 const STOP_MS = 30_000;
 
+/** A member that starts may first wait for each of its peers, so it gets this much more time. */
+const START_FACTOR = 3;
+
 const noReads = { kind: findingKinds.hang, symptom: 'no-reads' } as const;
 const noToken = { kind: kinds.tokens, symptom: 'no-valid-token' } as const;
+
+/** When the progress of the members is judged. */
+export interface Moment {
+  /** Completes the sentence of a failure, as in `after the faults were healed`. */
+  readonly when: string;
+  /** Which requests the members get first. Without it and without traffic, nothing is judged. */
+  readonly first?: 'writes' | 'reads' | undefined;
+  /** Whether a party is still silent, so that a member may yet recover. Default false. */
+  readonly isSilent?: boolean;
+}
 
 interface Recovery {
   /** `hasShortLog` says that the members keep no entries for slow followers. */
   readonly snapshot?: { readonly hasShortLog: boolean } | undefined;
+  readonly first?: Moment['first'];
   /** Runs the healing itself, so that a fault can interrupt it. Default: none does. */
   readonly around?: (heal: () => Promise<void>) => Promise<void>;
 }
@@ -43,7 +57,11 @@ export class Members {
   readonly recovered = new Set<number>();
   /** The member that last got all its state from another one, by a snapshot or by joining. */
   rebuilt: number | undefined;
+  /** Judges the members after a fault, before any other request can end a hang. */
+  expectProgress: (moment: Moment) => Promise<void> = () => Promise.resolve();
   private firstLeader = 0;
+  /** Whether a member has been started, and has not served since. */
+  private isStarting = false;
 
   /** `onInterruption` learns of the members that are about to stop or start. */
   constructor(
@@ -66,6 +84,15 @@ export class Members {
 
   withRole(...roles: readonly Role[]): readonly number[] {
     return [...this.roles.keys()].filter((member) => roles.includes(this.roles[member]!));
+  }
+
+  isHealthy(member: number): boolean {
+    return this.roles[member] === 'voter' && !this.faults.has(member);
+  }
+
+  /** The responsive time after which a member that does not serve has failed. */
+  get patienceMs(): number {
+    return (this.isStarting ? START_FACTOR : 1) * this.execution.patienceMs;
   }
 
   /** The members that must serve every request: voters without a fault, if they have a quorum. */
@@ -93,16 +120,17 @@ export class Members {
 
   /** Waits until each serving member has applied all that was committed before. */
   async settle(): Promise<void> {
-    const { execution } = this;
+    const { execution, patienceMs, serving } = this;
     execution.assertAlive();
-    const silence = await execution.firstSilent(this.serving, execution.patienceMs);
+    const silence = await execution.firstSilent(serving, patienceMs);
+    if (serving.length > 0) this.isStarting = false;
     if (silence === undefined) return;
     const { member, reply, sentMs } = silence;
     const problem = `${execution.names[member]} has a quorum, but serves no read (${reply.error})`;
     const failure = {
       ...('isTokenRejected' in reply ? noToken : noReads),
       expected: 'a response',
-      actual: `${problem}, after ${execution.patienceMs / 1_000} s`,
+      actual: `${problem}, after ${patienceMs / 1_000} s`,
     };
     throw new CaseFailure({ ...failure, needsRepeat: true, isTimeout: true }, sentMs);
   }
@@ -162,7 +190,7 @@ export class Members {
   }
 
   /** Heals all faults, and waits until the members serve. */
-  async recover({ snapshot, around = (heal) => heal() }: Recovery = {}): Promise<void> {
+  async recover({ snapshot, first, around = (heal) => heal() }: Recovery = {}): Promise<void> {
     const { cluster, names, lines, used } = this.execution;
     const absent = [...this.faults.keys()];
     if (absent.length === 0) return around(() => Promise.resolve());
@@ -173,6 +201,7 @@ export class Members {
       lines.push(`${this.list(absent)} ${absent.length === 1 ? 'comes' : 'come'} back`) - 1;
     try {
       await around(() => this.heal(absent, before !== undefined));
+      await this.expectProgress({ when: 'after the faults were healed', first });
       await this.settle();
     } finally {
       const receiver = before && absent[installs().findIndex((count, i) => count !== before[i])];
@@ -188,7 +217,7 @@ export class Members {
     const { cluster } = this.execution;
     if (absent.some((member) => this.healingOf(member) === 'mendLinks')) await cluster.mendAll();
     const healings: Record<Healing, (name: string) => unknown> = {
-      start: (name) => cluster.start(name),
+      start: (name) => this.start(name),
       resume: (name) => cluster.resume(name),
       // The old connections would still deliver the entries that they have buffered.
       mendLinks: (name) => needsSnapshot && cluster.breakConnections(name),
@@ -201,15 +230,20 @@ export class Members {
 
   /** Starts members that a fault of a step has crashed. */
   async restart(crashed: readonly number[]): Promise<void> {
-    const { cluster, lines } = this.execution;
-    if (crashed.length > 0) lines.push(`restart ${this.list(crashed)}`);
-    await this.forEach(crashed, (name) => cluster.start(name));
+    if (crashed.length > 0) this.execution.lines.push(`restart ${this.list(crashed)}`);
+    await this.forEach(crashed, (name) => this.start(name));
     for (const member of crashed) {
       this.markRecovered(member);
       // The fault may have killed a paused member.
       if (this.healingOf(member) === 'resume') this.faults.delete(member);
     }
+    await this.expectProgress({ when: 'after the fault of a step' });
     await this.settle();
+  }
+
+  private start(name: string): Promise<void> {
+    this.isStarting = true;
+    return this.execution.cluster.start(name);
   }
 
   /** Returns how the fault of a member is healed, if it has one. */
@@ -303,7 +337,7 @@ export class Members {
     await this.settle();
     execution.assertAlive();
     await this.forEach(serving, (name) => cluster.kill(name));
-    await this.forEach(serving, (name) => cluster.start(name));
+    await this.forEach(serving, (name) => this.start(name));
     await this.settle();
   }
 

@@ -79,6 +79,7 @@ export const reportedElsewhere: Readonly<Record<string, string>> = {
     'generated-cases',
   "The client disarms each member's alarm if a request for all members left some":
     'generated-cases',
+  'Concurrent traffic does not compare the leases of a keys-only read': 'generated-cases',
   'The random requests leave out transactions without operations': 'generated-cases',
   'The random requests leave out transactions that write and read the past': 'requests-agreement',
 };

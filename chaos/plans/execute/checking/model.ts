@@ -354,7 +354,7 @@ export class Model {
 }
 
 /** etcd answers a transaction from a member's own state if it has only serializable reads. */
-function mayBeStale(request: Request): boolean {
+export function mayBeStale(request: Request): boolean {
   return isEtcdRequest(request) && leavesOf(request).every(({ value }) => 'serializable' in value);
 }
 

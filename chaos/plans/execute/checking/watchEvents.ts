@@ -5,45 +5,18 @@ import type { NaiveModel, OracleEvent } from '../../../../models/oracle/naiveMod
 import { traitsOfMissingPrevious } from '../../../../models/rules/missingPrevious';
 import { counted } from '../../../../src/base/helpers/words';
 import { covers, type EtcdKeyValue } from '../../../../src/history';
-import { reasonIn } from '../../../../src/etcd/client';
+import { reasonIn, type Namespace } from '../../../../src/etcd/client';
 import { correctEvents, type Correct } from '../../../stage/script/correct';
 import { Undecided } from '../../../stage';
 import type { Symptom } from '../../format/symptoms';
 import { describePlanned, withoutPadding } from '../../format/traits';
-import { CaseFailure, type Failure } from '../failure';
+import type { Failure } from '../failure';
 import type { Model } from './model';
 import { objectOf } from './responses';
-import type { Execution } from '../execution';
 import type { Watch } from '../sending/watches';
 
 /** A message lists only the last events, since a difference is at the end. */
 const LISTED_MAX = 3;
-
-/** Waits for the events that are due, and ends the case if a watch has anything else. */
-export async function checkWatches(
-  execution: Execution,
-  watches: readonly Watch[],
-  model: Model,
-  isCalm: boolean,
-  isKnown: (failure: Failure) => boolean,
-): Promise<void> {
-  for (const watch of watches) {
-    const failureOf = (): Failure | undefined => {
-      const other = failureOfStream(watch, isCalm);
-      const failure = failureOfWatch(watch, model);
-      return failure?.isTimeout ? (other ?? failure) : (failure ?? other);
-    };
-    await execution.problemAfterWait(
-      () => (failureOf()?.isTimeout ? 'late' : undefined),
-      execution.patienceMs / 2,
-    );
-    const failure = failureOf();
-    const actual = `${execution.names[watch.stream.member]}, ${failure?.actual}`;
-    if (failure === undefined || isKnown(failure)) continue;
-    const comparison = new Comparison(model.states[0]!.kv, watch, model);
-    throw new CaseFailure({ ...failure, actual }, watch.sentMs, comparison.correct(execution));
-  }
-}
 
 /** Returns what is wrong with a watch in every state of the model. A timeout may still pass. */
 export function failureOfWatch(watch: Watch, model: Model): Failure | undefined {
@@ -55,11 +28,20 @@ export function failureOfWatch(watch: Watch, model: Model): Failure | undefined 
   return failures.find((failure) => failure!.isTimeout) ?? failures[0];
 }
 
+/** Returns what a script must observe of a watch. */
+export function correctEventsOf(
+  watch: Watch,
+  model: Model,
+  namespace: Namespace,
+): Correct | undefined {
+  return new Comparison(model.states[0]!.kv, watch, model).correct(namespace);
+}
+
 /**
  * Checks what needs no model. A stream must stay open only if nothing has disturbed it.
  * @throws Undecided if its member was unavailable all the same.
  */
-function failureOfStream(watch: Watch, isCalm: boolean): Failure | undefined {
+export function failureOfStream(watch: Watch, isCalm: boolean): Failure | undefined {
   const { request, stream, start, id, marks, cancellation } = watch;
   const failed = (
     symptom: Symptom,
@@ -128,14 +110,14 @@ class Comparison {
   }
 
   /** Returns what a script must observe, unless the client has ended the watch. */
-  correct({ sender }: Execution): Correct | undefined {
+  correct({ toStore }: Namespace): Correct | undefined {
     const { request, start, isUnwatched } = this.watch;
     if (isUnwatched) return undefined;
     const events = this.due.map(({ type, kv }) => {
       const before = this.kv.states[kv.mod - 1]?.find(({ key }) => key === kv.key);
       return { type, kv, prevKv: request.value.prevKv ? before : undefined };
     });
-    return correctEvents(events, start, sender.namespace.toStore);
+    return correctEvents(events, start, toStore);
   }
 
   private wrongEvent(): Failure | undefined {

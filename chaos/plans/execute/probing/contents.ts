@@ -170,7 +170,7 @@ export class ContentsReader {
     const keys = { keys: textOfKeys(unleased), 'leased-keys': textOfKeys(leased) };
     if (this.isKubernetes) return { parts: keys, unleased };
     const count = op.range(backgroundKeys.key, { end: backgroundKeys.end, countOnly: true });
-    const others = execution.uses('data', 'load') && (await valueOf(execution.send(member, count)));
+    const others = execution.uses('data') && (await valueOf(execution.send(member, count)));
     // Two versions may hash the same data differently.
     const hasHash = cluster.capabilities.has('hash') && cluster.versions === undefined;
     const revision = BigInt(reply.revision);

@@ -1,10 +1,10 @@
 /**
- * Checks at the end of a case that the store still works at every member, whichever member leads.
- * The probes need no model: each only has to succeed within the time limit.
+ * Checks at the end of a case that every member makes progress, and that the features of the case
+ * still work, whichever member leads. Each probe only has to succeed within the time limit.
  */
 import { findingKinds } from '../../../../models';
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
-import { op, type OutputOf } from '../../../../src/history';
+import type { OutputOf } from '../../../../src/history';
 import { create } from '../../../../src/etcd/kubernetes/requests';
 import { faultsHealedBy } from '../../faults/shapes';
 import type { Limits } from '../../format/flags';
@@ -13,23 +13,20 @@ import { passwords, SHORT_TTL_SECONDS, type Request } from '../../format/plan';
 import { describePlanned } from '../../format/traits';
 import { isAmong } from '../checking/expectedErrors';
 import { CaseFailure } from '../failure';
+import type { Concurrency } from '../concurrency';
+import { leasedPut } from './progress';
 import type { Members } from '../acting/members';
 import { describeReply } from '../checking/responses';
 import { REQUEST_MS, type Execution } from '../execution';
 import { disarm } from '../sending/sender';
 import type { Watches } from '../sending/watches';
 
-/** A new leader gives each lease its whole TTL again, and stores look for expiry periodically. */
-const EXPIRY_SHARE = 0.5;
 const TOKEN_EXPIRY_MS = 2_500;
 const noLease = ['etcdserver: requested lease not found', 'lease not found'] as const;
 
 /** An expiry is slow, so it is probed only after leases, or after a member loaded its state. */
 const leaseFeatures = ['leases', 'expiry'] as const;
 const loadingFeatures = [...faultsHealedBy('start'), 'snapshot', 'membership'] as const;
-
-/** With this step, a case probes leases without any fault. */
-const leasedPut = op.put('a', '1', { lease: '1' });
 
 /** Ends the probes early: a store with a small quota may rightly stay full. */
 class StillFull extends Error {}
@@ -43,12 +40,14 @@ export class Probes {
     private readonly execution: Execution,
     private readonly members: Members,
     private readonly watches: Watches,
+    private readonly concurrency: Concurrency,
     private readonly limits: Limits,
   ) {}
 
   async run(): Promise<void> {
     const { execution, members } = this;
     if (execution.uses('alarms', 'quota', 'calls')) await this.disarm();
+    this.concurrency.progress.isDisarmed = true;
     const canMove = execution.cluster.capabilities.has('moveLeader') && members.serving.length > 1;
     const leaders = [...members.recovered].filter(
       (member, i, { length }) => canMove && (i === length - 1 || member === members.rebuilt),
@@ -87,75 +86,33 @@ export class Probes {
 
   private async probeAll(): Promise<void> {
     const { execution, members } = this;
+    const { store, progress } = this.concurrency;
     const { used } = execution;
-    const leasedKey =
-      execution.uses(...leaseFeatures, ...loadingFeatures) && (await this.leaseKey());
-    for (const member of members.serving) {
-      const key = this.newKey();
-      await this.send(create(key, '1'), member);
-      if (used.has('watches')) await this.probeWatch(key, member);
-      if (used.has('auth')) await this.probeLogin(member);
-    }
-    if (used.has('watches')) await this.probeProgress(members.serving.at(-1)!);
-    if (!leasedKey) return;
-    const failure = {
-      kind: findingKinds.noExpiry,
-      symptom: 'no-expiry',
-      expected: 'the key is deleted',
-      request: leasedPut,
-    } as const;
-    const problemOf = async (): Promise<string | undefined> => {
-      const read = await this.send<'range'>(op.range(leasedKey.key), members.serving[0]!);
-      return read?.kvs.length
-        ? `the key of a lease of ${leasedKey.ttlSeconds} s is still there`
-        : undefined;
-    };
-    await execution.sleep(leasedKey.ttlSeconds * 1_000);
-    await execution.expect(failure, problemOf, EXPIRY_SHARE * execution.patienceMs);
+    const moment = { when: 'at the end of the test' };
+    if (!store.hasBegun) await store.begin(members.serving[0]!, used.has('watches'));
+    if (execution.uses(...leaseFeatures, ...loadingFeatures)) await progress.leaveMarker();
+    if (used.has('leases') && !execution.sender.isKubernetes) await this.probeLease();
+    await progress.expect(moment);
+    await progress.expectEvents(moment);
+    for (const member of used.has('auth') ? members.serving : []) await this.probeLogin(member);
+    if (used.has('watches')) await this.probeNotifications(members.serving.at(-1)!);
   }
 
-  /** Writes a key with a short lease, and asks every member about the lease. */
-  private async leaseKey(): Promise<{ key: string; ttlSeconds: number } | undefined> {
+  /** Asks every member about a new lease. */
+  private async probeLease(): Promise<void> {
     const { serving } = this.members;
     const request = { f: 'leaseGrant', value: { ttlSeconds: SHORT_TTL_SECONDS } } as const;
-    const grant = await this.send<'leaseGrant'>(request, serving[0]!);
-    if (grant === undefined) return undefined;
-    const { lease, ttlSeconds } = grant;
-    const key = this.newKey();
-    // On a busy machine, the lease may expire before it gets its key.
-    await this.send(create(key, '1', lease), serving[0]!, ...noLease);
-    const { used, sender } = this.execution;
-    for (const member of used.has('leases') && !sender.isKubernetes ? serving : []) {
+    const grant = await this.send(request, serving[0]!);
+    if (grant === undefined) return;
+    const { lease } = grant as OutputOf<'leaseGrant'>;
+    for (const member of serving) {
       await this.send({ f: 'leaseKeepAlive', value: { lease } }, member, ...noLease);
       await this.send({ f: 'leaseTimeToLive', value: { lease } }, member, ...noLease);
     }
-    return { key, ttlSeconds };
-  }
-
-  private async probeWatch(key: string, member: number): Promise<void> {
-    const { execution, watches } = this;
-    const read = await this.send<'range'>(op.range(key), member);
-    const request = { f: 'watch', key, value: { revision: read?.kvs[0]?.mod ?? 1 } } as const;
-    if (execution.sender.client.leftOut(request)) return;
-    const failure = {
-      kind: findingKinds.stalled,
-      symptom: 'no-new-watch',
-      expected: 'an event',
-    } as const;
-    await execution.expect(failure, async () => {
-      const own = watches.all.filter((watch) => watch.request === request);
-      if (own.some(({ events }) => events.length > 0)) return undefined;
-      const isOpen = own.some(({ stream }) => !stream.hasEnded);
-      const reply = isOpen
-        ? undefined
-        : await watches.send({ request, user: ROOT_ROLE }, member, REQUEST_MS);
-      const cause = reply !== undefined && 'error' in reply ? ` (${reply.error})` : '';
-      return `a new watch at ${execution.names[member]} gets no event${cause}`;
-    });
   }
 
   /** An idle watch must learn the revision: unasked if the flags say so, and else on request. */
-  private async probeProgress(member: number): Promise<void> {
+  private async probeNotifications(member: number): Promise<void> {
     const { execution, watches } = this;
     const stream = this.newKey();
     const { notifiesOften } = this.limits;
@@ -212,13 +169,13 @@ export class Probes {
   }
 
   /** Sends a request until it is served. Returns nothing if it is unsupported or may fail. */
-  private async send<F extends 'range' | 'leaseGrant'>(
+  private async send(
     request: Request,
     member: number,
     ...allowedErrors: readonly string[]
-  ): Promise<OutputOf<F> | undefined> {
+  ): Promise<object | undefined> {
     const { execution } = this;
-    let output: OutputOf<F> | undefined;
+    let output: object | undefined;
     const failure = {
       kind: kinds.broken,
       symptom: `no-response:${request.f}`,
@@ -231,7 +188,7 @@ export class Probes {
         `${execution.names[member]}: ${describePlanned(request)} -> ${describeReply(reply)}`,
       );
       if (reply.type === 'served') {
-        output = reply.value as OutputOf<F>;
+        output = reply.value;
         return undefined;
       }
       if (reply.type === 'full' && this.limits.hasSmallQuota) throw new StillFull();

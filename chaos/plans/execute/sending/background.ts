@@ -1,27 +1,16 @@
-/** The keys that the model does not follow: a cluster's initial keys, and those of a load. */
+/** A cluster's initial keys, which the model does not follow. */
 import { findingKinds } from '../../../../models';
 import { op } from '../../../../src/history';
-import { ROOT } from '../../../../src/etcd/kubernetes';
-import { create } from '../../../../src/etcd/kubernetes/requests';
 import { CaseFailure } from '../failure';
 import type { Execution } from '../execution';
 import { backgroundKeys } from './sender';
 
 const BATCH_KEYS_MAX = 100;
-const WRITERS = 8;
-const WRITE_MS = 600;
-/** The fault comes after this many writes of a load, and the load ends after twice as many. */
-const LOAD_WRITES = 40;
 
 export class Background {
   private readonly acknowledged: string[] = [];
-  private writeCount = 0;
 
-  private readonly loadPrefix: string;
-
-  constructor(private readonly execution: Execution) {
-    this.loadPrefix = `${execution.sender.isKubernetes ? ROOT : backgroundKeys.key}load/`;
-  }
+  constructor(private readonly execution: Execution) {}
 
   /** Writes the first keys of a cluster. If the store rejects some, the trace says so. */
   async fill(count: number, txnOps: number): Promise<void> {
@@ -45,36 +34,12 @@ export class Background {
     }
   }
 
-  /** Runs `act` while several clients write to these members. */
-  async underLoad(members: readonly number[], act: () => Promise<void>): Promise<void> {
-    const { execution } = this;
-    let acting: Promise<void> | undefined;
-    let count = 0;
-    execution.lines.push(`${WRITERS} other clients write new keys, until the next step`);
-    const write = async (member: number): Promise<void> => {
-      while (count < 2 * LOAD_WRITES) {
-        if (++count === LOAD_WRITES) (acting = act()).catch(() => undefined);
-        const key = `${this.loadPrefix}${++this.writeCount}`;
-        const reply = await execution.send(member, create(key, '1'), WRITE_MS);
-        if (reply.type !== 'served') return;
-        if ('succeeded' in reply.value && reply.value.succeeded === true)
-          this.acknowledged.push(key);
-      }
-    };
-    await Promise.all(
-      Array.from({ length: WRITERS }, (_, i) => write(members[i % members.length]!)),
-    );
-    await (acting ?? act());
-  }
-
   /** Ends the case if a member lacks an acknowledged key. */
   async assertKept(member: number): Promise<void> {
     const { execution, acknowledged } = this;
     // A raw call may delete any key.
     if (acknowledged.length === 0 || execution.used.has('calls')) return;
-    const { key, end } = execution.sender.isKubernetes
-      ? { key: this.loadPrefix, end: `${this.loadPrefix.slice(0, -1)}0` }
-      : backgroundKeys;
+    const { key, end } = backgroundKeys;
     const reply = await execution.send(member, op.range(key, { end }), execution.patienceMs);
     if (reply.type === 'lost' || reply.type === 'void')
       throw new Error(`the other keys could not be read: ${reply.error}`);
@@ -86,7 +51,7 @@ export class Background {
     throw new CaseFailure({
       kind: findingKinds.missing,
       symptom: 'missing-writes',
-      expected: `all ${acknowledged.length} acknowledged keys of the other clients`,
+      expected: `all ${acknowledged.length} initial keys`,
       actual: `${execution.names[member]} lacks ${missing.length} of them, such as "${missing[0]}"`,
     });
   }

@@ -1,18 +1,14 @@
 /**
  * Clients that repeat one request each while the later steps of a case go on. A race inside a
- * member needs many overlapping requests, and the model cannot order that many. The history rules
- * check their responses, and one read at one revision must always have the same result.
+ * member needs many overlapping requests. The model cannot order that many, so the replay does.
  */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { pause } from '../../../time/wait';
-import { kinds } from '../../format/kinds';
-import type { Addressed, Request } from '../../format/plan';
-import { describePlanned } from '../../format/traits';
-import { CaseFailure } from '../failure';
+import type { Addressed } from '../../format/plan';
+import type { Recorded } from '../checking/replay/recording';
 import type { Model } from '../checking/model';
-import { assertExpected, describeReply } from '../checking/responses';
+import { assertExpected } from '../checking/responses';
 import { REQUEST_MS, type Execution } from '../execution';
-import type { Reply } from './reply';
 import { Watches } from './watches';
 
 /** How long a client waits after a request that got no response. */
@@ -24,14 +20,13 @@ export class Contention implements AsyncDisposable {
   private readonly clients = new Set<Promise<unknown>>();
   /** The clients that have been started last, oldest first. */
   private readonly latest: Promise<unknown>[] = [];
-  /** The first result of each read at each revision. */
-  private readonly results = new Map<string, string>();
   private phase: 'running' | 'finishing' | 'ended' = 'running';
   private error: Error | undefined;
 
   constructor(
     private readonly execution: Execution,
     private readonly model: Model,
+    private readonly record: (exchange: Recorded) => void,
   ) {}
 
   get isActive(): boolean {
@@ -75,24 +70,12 @@ export class Contention implements AsyncDisposable {
       const reply = await watches.send({ request, user, via }, member, cancelMs ?? REQUEST_MS);
       const exchange = { request, user, reply, startMs, endMs: performance.now() };
       if (!model.isOn) model.observe([exchange]);
+      this.record({ ...exchange, step, member: execution.names[member]! });
       assertExpected(step, exchange);
-      this.compare(request, reply);
       const isAway = reply.type === 'void' || (reply.type === 'lost' && cancelMs === undefined);
       if (!isAway) count += 1;
       else if (this.phase !== 'running' || 'isUnsupported' in reply) return;
       else await pause(RETRY_MS);
     }
-  }
-
-  private compare(request: Request, reply: Reply): void {
-    // In a sorted read, keys with equal sort values may come in any order.
-    if (request.f !== 'range' || request.value.sortTarget || reply.type !== 'served') return;
-    const read = `${describePlanned(request)} at revision ${reply.revision}`;
-    const actual = `${read}: ${describeReply(reply)}`;
-    const expected = this.results.get(read) ?? actual;
-    this.results.set(read, expected);
-    if (actual === expected) return;
-    const failure = { kind: kinds.unrepeatable, symptom: 'unrepeatable-read' } as const;
-    throw new CaseFailure({ ...failure, actual, expected: `as before, ${expected}` });
   }
 }

@@ -1,5 +1,10 @@
 /** The outcome of a request, sorted by what it proves. */
-import { denials, isUnsupported, type Failure, type FailureCode } from '../../../../src/etcd/client';
+import {
+  denials,
+  isUnsupported,
+  type Failure,
+  type FailureCode,
+} from '../../../../src/etcd/client';
 import { hasResponse } from '../../../stage';
 
 export type Reply<T = object> =

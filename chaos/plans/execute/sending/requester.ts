@@ -5,7 +5,6 @@ import type { OutputOf } from '../../../../src/history';
 import { MachineBusy, ResponsiveTime } from '../../../time/clock';
 import { kinds } from '../../format/kinds';
 import {
-  FILLED_KEY,
   isOpaque,
   requestOf,
   type Addressed,
@@ -20,6 +19,7 @@ import { inspectionsOf, isAnsweredLocally, mayWrite } from '../checking/expected
 import { CaseFailure, type KnownFailures } from '../failure';
 import { waitForKey } from './keyWait';
 import type { Members } from '../acting/members';
+import type { Recorded } from '../checking/replay/recording';
 import type { Model, Suspicion } from '../checking/model';
 import { mayTakeLong } from '../needs';
 import { describeExchange, describeRoute } from './requestLines';
@@ -47,7 +47,6 @@ interface Sent extends Exchange, Addressed {
 const DOUBTFUL_MS = 300;
 /** Only this many requests go to members under one fault, as each may take effect much later. */
 const DOUBTFUL_REQUESTS_MAX = 2;
-const FILL_PUTS_MAX = 80;
 const TTL_SECONDS_MAX = 9e9;
 const EXTRA_TTL_MS_MAX = 60_000;
 
@@ -81,8 +80,12 @@ export class Requester {
     private readonly watches: Watches,
     private readonly allKeys: Request,
     private readonly known: KnownFailures,
+    private readonly record: (exchange: Recorded) => void,
   ) {
-    this.contention = new Contention(execution, model);
+    this.contention = new Contention(execution, model, (exchange) => {
+      if (isAnswer(exchange.reply)) this.counts.answered += 1;
+      record(exchange);
+    });
   }
 
   /** Chooses the member for a step, and creates its users and leases if this is their first use. */
@@ -283,28 +286,6 @@ export class Requester {
     if (work.status === 'rejected') throw work.reason;
   }
 
-  /** Overwrites one key with large values until the store is out of space. */
-  async fill(): Promise<void> {
-    const { execution, members } = this;
-    const { requestBytes, hasSmallQuota, quotaBytes } = this.model.options.limits;
-    if (!hasSmallQuota) return;
-    if (members.serving.length === 0) await members.recover();
-    const padding = Math.min(60_000, requestBytes - 1_000);
-    const step = { f: 'put', key: FILLED_KEY, value: { value: '' }, padding } as const;
-    for (let count = 1; count <= FILL_PUTS_MAX; count++) {
-      const reply = await this.sendAlone({ step, member: members.serving[0]! }, true);
-      if (reply.type !== 'served') {
-        const puts = `${counted(count, 'put')} of ${padding} bytes`;
-        execution.lines.push(`${puts}; the last -> ${describeReply(reply)}`);
-        return;
-      }
-      // etcd measures its database only when it commits, every 100 ms.
-      if (count * padding > quotaBytes) await execution.sleep(60);
-    }
-    execution.lines.push(`${FILL_PUTS_MAX} puts of ${padding} bytes`);
-    this.shortfall = `no put was rejected with a quota of ${quotaBytes} bytes`;
-  }
-
   async until(key: string, isGone: boolean): Promise<void> {
     const { execution, members, extraTtlMs } = this;
     if (isGone && extraTtlMs > EXTRA_TTL_MS_MAX)
@@ -385,7 +366,18 @@ export class Requester {
     groupStartMs?: number,
   ): Promise<void> {
     const { model } = this;
+    const { comparedCount } = model;
     const latest = model.observe(all);
+    const isCompared = latest !== undefined || model.comparedCount > comparedCount;
+    for (const sent of all) {
+      const hasUnknownEffect = latest !== undefined && mayWrite(sent.request);
+      this.record({
+        ...sent,
+        member: this.execution.names[sent.member]!,
+        isCompared,
+        hasUnknownEffect,
+      });
+    }
     if (!isQuiet || latest !== undefined) for (const sent of all) this.print(sent, groupStartMs);
     if (latest === undefined) return;
     const { suspicion } = latest;

@@ -42,7 +42,7 @@ type Pending = Promise<RequestOutcome<object>>;
 /** Sends a request that has been given its member, timeout and token. */
 export type Send<T> = (options: RequestOptions) => Promise<RequestOutcome<T>>;
 
-/** The keys that a cluster starts with, and those that other clients write under load. */
+/** The keys that a cluster starts with. */
 export const backgroundKeys = { key: '!', end: '"' } as const;
 
 export const allAlarms = {

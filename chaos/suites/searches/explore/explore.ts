@@ -16,8 +16,10 @@ import { scenarioOf, type LongTest, type Scenario } from '../../harness/scenario
 import { Workers } from '../../harness/workers';
 import { derivedPlans } from '../../../plans/draw/derive';
 import { plans } from '../../../plans/draw/drawPlan';
+import { trafficPlans } from '../../../plans/draw/traffic';
 import { fitted, fittedOrReason, withRejectedFeatures } from '../../../plans/format/fit';
 import type { Plan } from '../../../plans/format/plan';
+import { without } from '../../../plans/format/shapes';
 import { readPlan } from '../../../plans/format/planFile';
 import { isAccepted } from '../../../plans/search/controls';
 import {
@@ -38,7 +40,7 @@ import {
   openExecutor,
   type OpenedExecutor,
 } from '../../../plans/search/openExecutor';
-import { finishSecondsOf, startClock } from '../../../time/budget';
+import { finishSecondsOf, HANG_CONFIRMATION_MS, startClock } from '../../../time/budget';
 import type { ExploreWork } from '../../../stage/test';
 import { planWithoutFlaws } from '../../../plans/search/avoidance';
 import { titleOf } from '../../../plans/execute/titles';
@@ -61,7 +63,8 @@ export const exploreTest: LongTest = {
     await using executor = opened.executor;
     const otherBuild = otherBuildOf(executor, stage, context.earlier);
     const drawn = plans(opened.scope, context.work?.mayBeLong);
-    const cases = { drawn, hasRoom: roomFor(context) };
+    const traffic = trafficPlans(opened.scope, context.work?.mayBeLong);
+    const cases = { drawn, traffic, hasRoom: roomFor(context) };
     return await explore({ ...opened, ...cases, otherBuild }, stage, context);
   },
 };
@@ -71,6 +74,8 @@ export const exploreScenario: Scenario = { ...scenarioOf(exploreTest), weight: 1
 
 interface Cases extends OpenedExecutor, Pick<SearchOptions, 'otherBuild'> {
   readonly drawn: fc.Arbitrary<Plan>;
+  /** Default: no case has traffic. */
+  readonly traffic?: fc.Arbitrary<Plan> | undefined;
   readonly hasRoom: (runningCount: number) => boolean;
 }
 
@@ -95,7 +100,7 @@ export async function explore(
     fit: (plan) => fittedOrReason(plan, withRejectedFeatures(scope)),
     replaysStored: true,
     findingOf: findingOfDefect,
-    choose: (number, known) => choose(number, known),
+    choose: (number, known) => ({ plan: inTime(choose(number, known).plan, context) }),
     turn: context.turn,
     otherBuild: opened.otherBuild,
     runCase: workers?.caseRunnerOf(executor),
@@ -126,7 +131,7 @@ export async function explore(
     opened.drawn,
     stage.random,
     (plan) => planWithoutFlaws(flaws, sizes, plan),
-    derived,
+    { derived, traffic: opened.traffic },
   );
   if (planFile !== undefined) await replay(search, planFile, scope, stage);
   else {
@@ -144,6 +149,13 @@ export async function explore(
   // A single plan may fail at its first request, before any response agrees with the model.
   const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
+}
+
+/** Shortly before the deadline, a hang could only leave the run without a verdict. */
+function inTime(plan: Plan, { turn }: Partial<SearchSettings>): Plan {
+  if ((turn?.msLeft?.() ?? Infinity) > HANG_CONFIRMATION_MS) return plan;
+  const steps = plan.steps.filter(({ f }) => f !== 'silence');
+  return { ...plan, cluster: without(plan.cluster, 'aged'), steps };
 }
 
 function usualWorkOf({

@@ -1,13 +1,11 @@
 /** Records the requests of a case, and checks them by the rules for histories. */
-import { judgeRules } from '../../../../models';
-import { checkSingleKeys } from '../../../../models/rules/singleKeys';
-import { HistoryRecorder } from '../../../../src/history';
-import { counterexampleOf } from '../../../stage/checks/ruleCheckResult';
-import { scriptRules } from '../../../stage/recordings';
-import { RequestLog } from '../../../stage/requestLog';
-import { CaseFailure, type Failure } from '../failure';
-import type { Model } from './model';
-import type { Execution } from '../execution';
+import { judgeRules } from '../../../models';
+import { HistoryRecorder } from '../../../src/history';
+import { counterexampleOf } from '../../stage/checks/ruleCheckResult';
+import { scriptRules } from '../../stage/recordings';
+import { RequestLog } from '../../stage/requestLog';
+import { CaseFailure, type Failure } from './failure';
+import type { Execution } from './execution';
 
 export class CaseHistory {
   private readonly recorder = new HistoryRecorder({
@@ -26,15 +24,9 @@ export class CaseHistory {
     this.recorder.fault({ fault: 'restart', phase: 'injected', targets });
   };
 
-  check(model: Model, isKnown: (failure: Failure) => boolean): void {
-    const history = this.recorder.history();
-    const isFollowed = model.isOn && model.adoptedAt === 0;
-    const results = [
-      ...(isFollowed || this.execution.uses('tampering')
-        ? []
-        : [checkSingleKeys(history.operations)]),
-      ...(model.options.isKubernetes ? [] : judgeRules(history, { findsCauses: false })),
-    ];
+  check(isKnown: (failure: Failure) => boolean): void {
+    if (this.execution.sender.isKubernetes) return;
+    const results = judgeRules(this.recorder.history(), { findsCauses: false });
     for (const { check, rule, violation } of results) {
       if (violation === undefined) continue;
       const { kind = check, message: actual, expected = check.title, traits = [] } = violation;
