@@ -59,3 +59,14 @@ it('the simulated failure of 629ece8c keeps its requests and its watcher, and ru
   expect(plan.skipped).toContain('healing');
   expect(simulate(plan).violation).toBeUndefined();
 });
+
+it('the plan of 064ccfe4 keeps its aged cluster, its traffic and its silence', () => {
+  const { cluster, steps } = readPlan(storedBy('064ccfe4', 'plan-traffic.json'));
+  expect(cluster.aged).toBe(true);
+  expect(steps).toMatchObject([
+    { kinds: ['lists', 'leases'], clients: 3 },
+    { of: ['snapshot', 'request'], chores: [{ f: 'defragment', atMs: 164 }] },
+    { f: 'kill' },
+    { isUnderLoad: true, first: 'writes' },
+  ]);
+});
