@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { MIB } from '../../../src/base/helpers/sizes';
 import { ROOT } from '../../../src/etcd/kubernetes';
 import { create, update } from '../../../src/etcd/kubernetes/requests';
-import type { RequestOf } from '../../../src/history';
+import { kvsOf, type RequestOf } from '../../../src/history';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import { PortReservation } from '../../cluster/targets/network/freePorts';
 import { clientOf } from '../../cluster/targets/storeClient';
@@ -102,8 +102,7 @@ export class AgedData implements AsyncDisposable {
       for (let count = 1; count < REVISIONS / WRITERS; count++) {
         const { value, revision } = await write(update(key, mod, String(count)));
         // After an attempt without a response, the guard fails and returns the key.
-        const [read] = value.succeeded ? [] : value.results;
-        mod = read && 'kvs' in read ? (read.kvs[0]?.mod ?? 0) : revision;
+        mod = value.succeeded ? revision : (kvsOf(value.results[0])[0]?.mod ?? 0);
       }
     };
     try {

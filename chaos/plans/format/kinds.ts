@@ -59,7 +59,7 @@ export const kinds = {
     kind: 'uncaused-change',
     failureTitle: 'A watch delivered a change that no request and no lease explains',
     category: 'events',
-    effect: 'Keys change without a cause, or watchers are told that they did.',
+    effect: 'Keys change without a cause, or watchers receive changes that never happened.',
   },
   blocked: {
     kind: 'blocked-member',

@@ -1,5 +1,6 @@
 /** The work that operators and clients give a member while some party is silent. */
 import { create, update } from '../../../../src/etcd/kubernetes/requests';
+import { kvsOf } from '../../../../src/history';
 import type { ChoreName } from '../../format/trafficSteps';
 import type { Model } from '../checking/model';
 import type { Concurrency } from '../concurrency';
@@ -56,8 +57,7 @@ export class Chores {
       const reply = await execution.send(member, write, CHORE_MS);
       if (reply.type !== 'served') return;
       // After a write without a response, the guard fails and returns the key.
-      const [read] = reply.value.succeeded ? [] : reply.value.results;
-      const [kv] = read && 'kvs' in read ? read.kvs : [];
+      const [kv] = reply.value.succeeded ? [] : kvsOf(reply.value.results[0]);
       revisions.set(key, kv?.mod ?? reply.revision);
     }
   }

@@ -176,6 +176,12 @@ export function objectOf({ key, value, mod }: EtcdKeyValue): EtcdKeyValue {
   return { key, value, mod };
 }
 
+/** Kubernetes reads only some fields of a key, and a store may be known to get others wrong. */
+export function comparedFieldsOf(kv: EtcdKeyValue, options: ModelOptions): EtcdKeyValue {
+  const lacksField = options.ignores?.some((one) => /^wrong-(?:versions|create:|lease:)/.test(one));
+  return options.isKubernetes || lacksField ? objectOf(kv) : kv;
+}
+
 /** Keeps only the fields of a response that a Kubernetes API server reads. */
 export function asKubernetesReads(request: Request, output: EtcdOutput): object {
   if ('kvs' in output && (request.f === 'range' || request.f === 'rangeStream')) {

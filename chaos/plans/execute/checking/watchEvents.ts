@@ -12,7 +12,7 @@ import type { Symptom } from '../../format/symptoms';
 import { describePlanned, withoutPadding } from '../../format/traits';
 import type { Failure } from '../failure';
 import type { Model } from './model';
-import { objectOf } from './responses';
+import { comparedFieldsOf } from './responses';
 import type { Watch } from '../sending/watches';
 
 /** A message lists only the last events, since a difference is at the end. */
@@ -192,9 +192,7 @@ class Comparison {
   }
 
   private describe(kv: EtcdKeyValue): string {
-    const { isKubernetes, ignores } = this.model.options;
-    const lacksField = ignores?.some((one) => /^wrong-(?:versions|create:|lease:)/.test(one));
-    return describeKv(isKubernetes || lacksField ? objectOf(kv) : kv, true);
+    return describeKv(comparedFieldsOf(kv, this.model.options), true);
   }
 
   private list(events: readonly OracleEvent[]): string {

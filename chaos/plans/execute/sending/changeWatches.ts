@@ -2,13 +2,14 @@
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import type { OracleEvent } from '../../../../models/oracle/naiveModel';
 import type { WatchResponse } from '../../../../src/api';
-import { fromInt64, fromWire, type WatchEnd, type WatchStream } from '../../../../src/etcd/client';
+import { fromInt64, type WatchEnd, type WatchStream } from '../../../../src/etcd/client';
 import { WatchReader } from '../../../../src/etcd/client/watchReader';
 import { mapFields, type RequestOf } from '../../../../src/history';
 import { pause } from '../../../time/wait';
 import type { RecordedWatch } from '../checking/replay/recording';
 import { REQUEST_MS, type Execution } from '../execution';
 import type { Sender } from './sender';
+import { eventsIn } from './watches';
 
 const RETRY_MS = 100;
 
@@ -118,11 +119,7 @@ export class ChangeWatches implements AsyncDisposable {
   }
 
   private record(watch: RecordedWatch, position: WatchPosition, response: WatchResponse): void {
-    const { fromStore } = this.range.sender.namespace;
-    const events = response.events.map(({ type, kv, prevKv }): OracleEvent => {
-      const pairs = { kv: fromWire.kv(kv!), prevKv: prevKv && fromWire.kv(prevKv) };
-      return { type: Number(type) === 0 ? 'put' : 'delete', ...mapFields(pairs, fromStore) };
-    });
+    const events = eventsIn(response, this.range.sender.namespace);
     if (watch.batches.length === 0) this.recorded.push(watch);
     const revision = this.revisionOf(response.header?.revision);
     watch.batches.push({ revision, events, atMs: performance.now() });

@@ -5,6 +5,7 @@ import {
   fromInt64,
   fromWire,
   reasonIn,
+  type Namespace,
   type RequestOptions,
   type RequestOutcome,
   type WatchEnd,
@@ -55,6 +56,14 @@ interface Stream {
   hasEnded: boolean;
   /** How the stream ended, unless the plan closed it. */
   end?: WatchEnd;
+}
+
+/** Returns the events of a response, with the keys, leases and revisions of the plan. */
+export function eventsIn({ events }: WatchResponse, { fromStore }: Namespace): OracleEvent[] {
+  return events.map(({ type, kv, prevKv }) => {
+    const pairs = { kv: fromWire.kv(kv!), prevKv: prevKv && fromWire.kv(prevKv) };
+    return { type: Number(type) === 0 ? 'put' : 'delete', ...mapFields(pairs, fromStore) };
+  });
 }
 
 export class Watches implements Disposable {
@@ -250,7 +259,7 @@ export class Watches implements Disposable {
   private receive(stream: Stream, response: WatchResponse): void {
     stream.audit.observe(response);
     if (response.created) return stream.creations.shift()?.(response);
-    const { fromStore } = this.execution.sender.namespace;
+    const { namespace } = this.execution.sender;
     const { watchId, events, canceled, cancelReason, compactRevision, header } = response;
     for (const watch of this.all) {
       const isAddressed = watch.stream === stream && [-1n, watch.id].includes(watchId);
@@ -260,13 +269,7 @@ export class Watches implements Disposable {
         watch.splitRevision ??= first;
       if (watchId === watch.id) watch.isIncomplete = response.fragment;
       watch.wasFragmented ||= response.fragment;
-      for (const { type, kv, prevKv } of events) {
-        const pairs = { kv: fromWire.kv(kv!), prevKv: prevKv && fromWire.kv(prevKv) };
-        watch.events.push({
-          type: Number(type) === 0 ? 'put' : 'delete',
-          ...mapFields(pairs, fromStore),
-        });
-      }
+      for (const event of eventsIn(response, namespace)) watch.events.push(event);
       const compacted = compactRevision > 0n ? this.revisionOf(compactRevision) : 0;
       if (canceled) watch.cancellation = { reason: cancelReason, compacted };
       else if (events.length === 0)

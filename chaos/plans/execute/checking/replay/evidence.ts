@@ -4,7 +4,7 @@ import type { OracleEvent } from '../../../../../models/oracle/naiveModel';
 import type { EtcdKeyValue } from '../../../../../src/history';
 import { describePlanned, withoutPadding } from '../../../format/traits';
 import type { Failure } from '../../failure';
-import { describeReply, objectOf, type ModelOptions } from '../responses';
+import { comparedFieldsOf, describeReply, type ModelOptions } from '../responses';
 import type { Recorded } from './recording';
 
 /** A failure, with the lines that prove it. */
@@ -13,13 +13,8 @@ export interface Violation {
   readonly lines: readonly string[];
 }
 
-/** Kubernetes reads only some fields of a key, and a store may be known to get others wrong. */
-function comparesAllFields({ isKubernetes, ignores = [] }: ModelOptions): boolean {
-  return !isKubernetes && !ignores.some((one) => /^wrong-(?:versions|create:|lease:)/.test(one));
-}
-
 export function describeKeys(keys: readonly EtcdKeyValue[], options: ModelOptions): string {
-  const shown = comparesAllFields(options) ? keys : keys.map(objectOf);
+  const shown = keys.map((kv) => comparedFieldsOf(kv, options));
   return withoutPadding(shown.map((kv) => describeKv(kv, true)).join(', ')) || 'no keys';
 }
 

@@ -56,7 +56,7 @@ function ofServed(exchange: Served, facts: Facts): Verdict {
   return isWrite ? ofEvents(exchange, replayed, facts) : 'right';
 }
 
-/** Of the reads of Kubernetes, only a new list needs its header: a watch starts from there. */
+/** Kubernetes uses the header of a read only for a new list, where it starts a watch. */
 function hasExactHeader({ request, step }: Served, { options }: Facts): boolean {
   if (!options.isKubernetes) return true;
   const isRead = request.f === 'range' || request.f === 'rangeStream';

@@ -59,7 +59,7 @@ export class Traffic {
     await this.burst(() => Promise.resolve());
   }
 
-  /** Starts `work` after half of the requests, and sends the other half when it has ended. */
+  /** Starts `work` after half of the requests, and sends the other half once it is done. */
   async around(work: () => Promise<void>): Promise<void> {
     this.describe('around the next step');
     await this.burst(work);
