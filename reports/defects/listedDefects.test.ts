@@ -41,6 +41,16 @@ describe('a listed defect', () => {
     expect(listedDefectOf('generated-cases', finding, store)).toBe(id);
   });
 
+  it.each([
+    ['etcd:defragmentation-beside-backup', ['blocked by snapshot', 'blocked beside defragment']],
+    [undefined, ['blocked by watch', 'blocked beside defragment']],
+    [undefined, ['blocked by snapshot', 'blocked beside compact']],
+    [undefined, []],
+  ])('is %s for a hang with the traits %j', (id, traits) => {
+    const hang = findingWith({ traits: [...traits, 'silent snapshot', 'beside defragment'] });
+    expect(listedDefectOf('generated-cases', hang, etcd('3.7.5'))).toBe(id);
+  });
+
   it('gives its name to a crash that it explains, but only on a release that has it', () => {
     const crash = { process: 'm1', exit: '2', isPanic: true, function: 'a.UpdateAttributes' };
     const finding = findingWith({

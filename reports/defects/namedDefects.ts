@@ -97,8 +97,7 @@ export const namedDefects: readonly NamedDefect[] = [
     title: 'A member that is defragmented serves nothing until a stalled backup has ended',
     checks: ['generated-cases'],
     introducedIn: ['3.4.23'],
-    isShownBy: ({ traits }) =>
-      hasAll(traits, 'blocked: silent snapshot', 'blocked: beside defragment'),
+    isShownBy: ({ traits }) => hasAll(traits, 'blocked by snapshot', 'blocked beside defragment'),
   },
   {
     id: 'etcd:rejected-peer-url',

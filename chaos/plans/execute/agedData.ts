@@ -16,10 +16,13 @@ import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import { PortReservation } from '../../cluster/targets/network/freePorts';
 import { clientOf } from '../../cluster/targets/storeClient';
 import { TargetError, type RunningCluster } from '../../cluster/targets/target';
+import { hasLostPort } from '../../cluster/targets/logs/exitReason';
+import { crashOf } from '../../stage/checks/crash';
 import { HEAL_LIMIT_MS, waitForService } from '../../time/service';
 import { settleAll } from '../../time/wait';
 import { settable } from '../format/flags';
 import type { LedgerOptions } from '../ledger/ledgerExecutor';
+import { CaseFailure, failureOfCrash } from './failure';
 
 /** etcd's files of the log have 64 MiB, and it keeps the one before its last snapshot. */
 const LOG_MIB = 140;
@@ -49,6 +52,8 @@ export class AgedData implements AsyncDisposable {
       this.options.signal.throwIfAborted();
       const copy = this.copies.get(memberCount) ?? this.build(memberCount);
       this.copies.set(memberCount, copy);
+      // A crash counts as repeated only if it happens again.
+      copy.catch((error) => error instanceof CaseFailure && this.copies.delete(memberCount));
       return use(await copy);
     });
     this.turns.set(memberCount, Promise.allSettled([result]));
@@ -72,11 +77,15 @@ export class AgedData implements AsyncDisposable {
     const flags = [settable('--max-wals=1', helpTexts) ?? []].flat();
     await using cluster = await (await makeCluster(directory, { ...usual, flags })).start(signal);
     const names = cluster.members().map(({ name }) => name);
-    await this.age(cluster);
-    // A member purges its files when it starts, and otherwise only twice a minute.
-    await settleAll(names.map((name) => cluster.kill(name)));
-    await settleAll(names.map((name) => cluster.start(name)));
-    await this.untilServing(cluster);
+    try {
+      await this.age(cluster);
+      // A member purges its files when it starts, and otherwise only twice a minute.
+      await settleAll(names.map((name) => cluster.kill(name)));
+      await settleAll(names.map((name) => cluster.start(name)));
+      await this.untilServing(cluster);
+    } finally {
+      assertNoCrash(cluster);
+    }
     await settleAll(names.map((name) => cluster.kill(name)));
     const saved = (name: string): string => join(directory, 'data', name);
     for (const name of names)
@@ -127,6 +136,11 @@ export class AgedData implements AsyncDisposable {
     );
     if (problem !== undefined) throw notAged(problem);
   }
+}
+
+function assertNoCrash(cluster: RunningCluster): void {
+  const exit = cluster.unexpectedExits().find((one) => !hasLostPort(one));
+  if (exit !== undefined) throw new CaseFailure(failureOfCrash(crashOf(exit)));
 }
 
 function notAged(cause: string): TargetError {

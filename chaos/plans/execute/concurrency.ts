@@ -14,6 +14,7 @@ import {
   hasWritten,
   isKeyRequest,
   isServedKeyRequest,
+  recordingAt,
   type Recorded,
   type Recording,
 } from './checking/replay/recording';
@@ -21,7 +22,7 @@ import { replay } from './checking/replay/replay';
 import type { ModelOptions } from './checking/responses';
 import { SETTLE_MS } from './checking/watchAudit';
 import { REQUEST_MS, type Execution } from './execution';
-import { CaseFailure, type KnownFailures } from './failure';
+import { CaseFailure, type Failure, type KnownFailures } from './failure';
 import { Progress } from './probing/progress';
 import { ChangeWatches } from './sending/changeWatches';
 import { isAnswer } from './sending/reply';
@@ -31,6 +32,8 @@ import { TrafficStore } from './sending/traffic/trafficStore';
 
 /** The sequential model reports this, and it changes nothing that a race could. */
 const ofKeysOnly = ['keys-only-lease:range', 'keys-only-lease:txn'] as const;
+/** Stored plans may name the rule that checked a plan's requests before the replay did. */
+const ofFormerRule = { formerSymptom: 'rule:single-keys' } as const;
 
 export class Concurrency implements AsyncDisposable {
   readonly store: TrafficStore;
@@ -42,6 +45,8 @@ export class Concurrency implements AsyncDisposable {
   private readonly watches: ChangeWatches;
   private readonly allKeys: RequestOf<'range'>;
   private isWatching = false;
+  /** When the first step began whose effects on the keys of the plan cannot be followed. */
+  private followedUntilMs = Infinity;
   private answeredAtCheck: number | undefined;
 
   constructor(
@@ -66,12 +71,14 @@ export class Concurrency implements AsyncDisposable {
 
   /** Records a request of the plan. */
   readonly record = (exchange: Recorded): void => {
-    if (this.canFollowPlan) this.exchanges.push(exchange);
+    if (!this.model.options.isLive) this.exchanges.push(exchange);
   };
 
   /** Begins the traffic if these steps are the first to need it, and leaves a lease for a fault. */
   async prepare(group: readonly Step[]): Promise<void> {
     const { store, members, traffic, progress } = this;
+    if (!this.canFollowPlan)
+      this.followedUntilMs = Math.min(this.followedUntilMs, performance.now());
     if (!store.hasBegun && group.some(needsTraffic)) {
       if (members.serving.length === 0) await members.recover();
       this.model.beginGaps();
@@ -116,18 +123,19 @@ export class Concurrency implements AsyncDisposable {
   /** Ends the case if a recording has a violation that is not known. */
   check(isKnown: KnownFailures['isKnown']): void {
     const { options } = this.model;
-    const ofPlan = {
+    const whole = {
       allKeys: this.allKeys,
       exchanges: this.exchanges,
       watches: this.watches.recorded,
     };
+    const ofPlan = recordingAt(whole, this.followedUntilMs);
     const ofTraffic = this.store.recording;
     const ignores = [...(options.ignores ?? []), ...ofKeysOnly];
     this.comparedCount = 0;
     this.answeredAtCheck = this.store.answeredCount;
     const isOpen = ({ request, reply, isCompared }: Recorded): boolean =>
       isKeyRequest(request) && isAnswer(reply) && !isCompared;
-    if (this.canFollowPlan && this.exchanges.some(isOpen)) this.replay(ofPlan, options, isKnown);
+    if (ofPlan.exchanges.some(isOpen)) this.replay(ofPlan, options, isKnown, ofFormerRule);
     if (this.store.hasBegun) this.replay(ofTraffic, { ...options, ignores }, isKnown);
   }
 
@@ -146,10 +154,13 @@ export class Concurrency implements AsyncDisposable {
     recording: Recording,
     options: ModelOptions,
     isKnown: KnownFailures['isKnown'],
+    names: Partial<Failure> = {},
   ): void {
     const { violations, checkedCount } = replay(recording, options);
     this.comparedCount += checkedCount;
-    const violation = violations.find(({ failure }) => !isKnown(failure));
+    const violation = violations
+      .map(({ failure, lines }) => ({ failure: { ...failure, ...names }, lines }))
+      .find(({ failure }) => !isKnown(failure));
     if (violation === undefined) return;
     const line = this.execution.lines.push(...violation.lines) - 1;
     throw new CaseFailure({ ...violation.failure, line });

@@ -17,7 +17,7 @@ import { LedgerExecutor, type ClusterUse, type LedgerOptions } from '../ledger/l
 import { keepLogs, noCounts, planAsRun, type CaseResult } from './caseResult';
 import { AgedData } from './agedData';
 import { ClusterPast } from './clusterPast';
-import { failureOfPanic } from './failure';
+import { CaseFailure, failureOfPanic } from './failure';
 import { allowsReuse, clusterOptionsFor, transferMsOf } from './needs';
 import { Pool } from './pool';
 import type { CaseOptions } from './caseOptions';
@@ -96,7 +96,9 @@ export class Executor implements AsyncDisposable {
         ? this.runOnShared(plan, options, directory, PREFIX + folder)
         : this.runOnNew(plan, options, directory));
     } catch (error) {
-      if (!(error instanceof TargetError) || signal.aborted) throw error;
+      if (signal.aborted) throw error;
+      if (error instanceof CaseFailure) return withoutSteps(plan, { failure: error.failure });
+      if (!(error instanceof TargetError)) throw error;
       return failedStart(plan, error, join(directory, 'cluster'));
     } finally {
       if (!this.directoriesInUse.has(directory))
@@ -204,7 +206,7 @@ export class Executor implements AsyncDisposable {
   }
 }
 
-function failedStart({ cluster }: Plan, error: Error, logDirectory: string): CaseResult {
+function failedStart(plan: Plan, error: Error, logDirectory: string): CaseResult {
   const [failure] = tryListDirectory(logDirectory)
     .filter((file) => file.endsWith('.log'))
     .flatMap(
@@ -212,8 +214,15 @@ function failedStart({ cluster }: Plan, error: Error, logDirectory: string): Cas
         failureOfPanic(parse(file).name, panicInLog(join(logDirectory, file)), 'at its start') ??
         [],
     );
+  return withoutSteps(plan, failure ? { failure } : { doubt: error.message.split('\n', 1)[0]! });
+}
+
+function withoutSteps(
+  { cluster }: Plan,
+  ending: Pick<CaseResult, 'failure' | 'doubt'>,
+): CaseResult {
   return {
-    ...(failure ? { failure } : { doubt: error.message.split('\n', 1)[0]! }),
+    ...ending,
     stepCount: 0,
     phase: 'steps',
     lines: [describeCluster(cluster)],

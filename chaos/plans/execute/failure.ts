@@ -15,6 +15,8 @@ export interface Failure {
   readonly kind: FindingKind;
   /** Names what was wrong, without any value. Shrinking keeps it the same. */
   readonly symptom: Symptom;
+  /** The symptom that this failure has in the stored plans of earlier releases. */
+  readonly formerSymptom?: Symptom;
   readonly expected: string;
   readonly actual: string;
   /** Whether a busy machine could have caused it, so that it counts only if it recurs. */
@@ -34,7 +36,7 @@ export interface Failure {
   readonly logText?: string;
   /** The step that showed the failure. The runner sets it, if there is one. */
   readonly step?: Step | undefined;
-  /** For a request that the runner made itself: a step that makes the same one. */
+  /** A step that may show the failure alone, such as a request that the runner made itself. */
   readonly request?: Step | undefined;
   /** The request of that step as it was sent, with the revisions that it had then. */
   readonly sent?: Request;

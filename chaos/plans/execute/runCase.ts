@@ -364,8 +364,8 @@ class Case {
       const isDoubtful = error === undefined || error.failure.isTimeout === true;
       if (isDoubtful && this.phase !== 'probes') this.concurrency.check(this.isKnown);
       // Members that judge permissions differently also diverge, but that is the effect.
-      if (!error?.failure.step || isAboutPermissions(error.failure) || !model.isOn)
-        return undefined;
+      if (!error?.failure.step || error.failure.step.f === 'silence') return undefined;
+      if (isAboutPermissions(error.failure) || !model.isOn) return undefined;
       if (!this.options.isLive) {
         await this.contents.assertAgreement(members.serving);
         await assertNoWriteMissing(execution, members, model, this.allKeys);

@@ -137,15 +137,16 @@ export const traitsOfStep = cached((step: Step): readonly string[] => {
   return [...traitsWithoutFault(step), ...(isUnderLoad(step) ? ['under load'] : []), ...fault];
 });
 
+export function traitsOfSilence({ of, chores = [] }: StepOf<'silence'>): readonly string[] {
+  return [...of.map((party) => `silent ${party}`), ...chores.map(({ f }) => `beside ${f}`)];
+}
+
 function traitsWithoutFault(step: Step): readonly string[] {
   if ('direction' in step) return [step.f, 'one-way'];
   if ('bySnapshot' in step) return [step.f, 'by snapshot'];
   if ('atFollower' in step) return [step.f, 'at a follower'];
   if (step.f === 'workload') return [step.f, ...step.kinds.map((kind) => `concurrent ${kind}`)];
-  if (step.f === 'silence') {
-    const chores = (step.chores ?? []).map(({ f }) => `beside ${f}`);
-    return [step.f, ...step.of.map((party) => `silent ${party}`), ...chores];
-  }
+  if (step.f === 'silence') return [step.f, ...traitsOfSilence(step)];
   if (!isRequest(step)) return [step.f];
   const { user, via, cancelMs, padding, times, clients } = step;
   const request = requestOf({ ...step, padding: 0 });

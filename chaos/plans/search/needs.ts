@@ -4,7 +4,7 @@ import { requestOf, type Plan } from '../format/plan';
 import { featuresOf } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
 import { isSelfExplaining } from '../format/symptoms';
-import { traitsOfStep } from '../format/traits';
+import { traitsOfSilence, traitsOfStep } from '../format/traits';
 import type { Failure } from '../execute/failure';
 import type { Counterexample } from '../triage/defects';
 
@@ -42,8 +42,8 @@ function optionsOf({ step, dependsOnRequest }: Failure): readonly string[] {
 
 /** Returns who is silent in a plan, and beside which chores, which tells one hang from another. */
 function silencesOf({ steps }: Plan): readonly string[] {
-  const traits = steps.filter(({ f }) => f === 'silence').flatMap(traitsOfStep);
-  return [...new Set(traits.filter((trait) => /^(?:silent|beside) /.test(trait)))].sort().reverse();
+  const traits = steps.flatMap((step) => (step.f === 'silence' ? traitsOfSilence(step) : []));
+  return [...new Set(traits)].sort().reverse();
 }
 
 export function needsOf({ failure, used, plan }: Counterexample): readonly string[] {

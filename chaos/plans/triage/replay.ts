@@ -36,7 +36,8 @@ export function hasFailed({ found, doubt }: Replayed): boolean | undefined {
 }
 
 export function isSought({ symptom, crash }: FailurePattern, failure: Failure): boolean {
-  if ([failure.symptom, ...(failure.crash?.formerSignatures ?? [])].includes(symptom!)) return true;
+  const former = failure.crash?.formerSignatures ?? [failure.formerSymptom ?? []].flat();
+  if ([failure.symptom, ...former].includes(symptom!)) return true;
   // The plan of an earlier release has another symptom for its panic, and no caller.
   const isOld = crash !== undefined && crash.caller === undefined;
   return isOld && failure.crash?.isPanic === true && isSameLocation(crash, failure.crash);

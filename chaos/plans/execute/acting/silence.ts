@@ -7,9 +7,8 @@ import { listed } from '../../../../src/base/helpers/words';
 import { settleAll } from '../../../time/wait';
 import type { StepOf } from '../../format/plan';
 import { silentClients, type Party } from '../../format/trafficSteps';
-import { traitsOfStep } from '../../format/traits';
 import { REQUEST_MS, type Execution } from '../execution';
-import { CaseFailure, type KnownFailures } from '../failure';
+import { CaseFailure, type Failure, type KnownFailures } from '../failure';
 import { Chores, type ChoreParts } from './chores';
 import type { Membership } from './membership';
 import { silentClient } from './silentClients';
@@ -21,6 +20,9 @@ interface Parts extends ChoreParts {
   readonly membership: Membership;
   readonly isKnown: KnownFailures['isKnown'];
 }
+
+/** The connections of the clients that are still silent. */
+type Clients = Map<Party, Disposable> & Disposable;
 
 /** A member needs a moment to fill the buffers of a client that does not read. */
 const FILL_MS = 100;
@@ -56,17 +58,17 @@ export class Silence {
     execution.cluster.transcript?.endAt('a silent party');
     if (step.bytes) execution.lines.push(`other keys get ${step.bytes} bytes of values`);
     await this.chores.grow(step.bytes ?? 0, member);
-    const texts = parties.map((one) => descriptions[one] ?? `a client of ${one} reads nothing`);
+    const texts = parties.map(describeParty);
     execution.lines.push(`silence at ${execution.names[member]}: ${listed(texts) || 'nobody'}`);
     using learner = new SilentLearner(execution);
     {
-      using _clients = await this.connectClients(parties, member, revision);
+      using clients = await this.connectClients(parties, member, revision);
       if (parties.includes('learner')) await learner.add(member);
       if (parties.includes('peer')) await members.inject({ f: 'pause' }, [member]);
       await this.forDatabase(parties, 'pause');
       await execution.sleep(FILL_MS);
       await concurrency.underLoad(step, () => this.work(step, member, learner));
-      if (!parties.includes('database')) await this.expectProgressMeanwhile(step);
+      if (!parties.includes('database')) await this.expectProgressMeanwhile(step, clients);
     }
     execution.lines.push('the silence ends');
     await this.forDatabase(parties, 'resume');
@@ -79,7 +81,7 @@ export class Silence {
     parties: readonly Party[],
     member: number,
     revision: number,
-  ): Promise<Disposable> {
+  ): Promise<Clients> {
     const { cluster, sender } = this.execution;
     const token = sender.logsIn
       ? await sender.validToken(ROOT_ROLE, member, REQUEST_MS)
@@ -93,10 +95,10 @@ export class Silence {
       prefix: this.chores.ballastPrefix,
       revision,
     };
-    const clients = parties
-      .filter((party) => silentClients.includes(party))
-      .map((party) => silentClient(party, visit));
-    return { [Symbol.dispose]: () => clients.forEach((client) => client[Symbol.dispose]()) };
+    const own = [...new Set(parties)].filter((party) => silentClients.includes(party));
+    const clients = new Map(own.map((party) => [party, silentClient(party, visit)]));
+    const closeAll = (): void => clients.forEach((client) => client[Symbol.dispose]());
+    return Object.assign(clients, { [Symbol.dispose]: closeAll });
   }
 
   private async forDatabase(parties: readonly Party[], action: 'pause' | 'resume'): Promise<void> {
@@ -122,17 +124,40 @@ export class Silence {
   }
 
   /** A known defect of this kind may end with the silence, so the case goes on after it. */
-  private async expectProgressMeanwhile(step: SilenceStep): Promise<void> {
+  private async expectProgressMeanwhile(step: SilenceStep, clients: Clients): Promise<void> {
     const { concurrency, isKnown } = this.parts;
     const moment = { when: 'during the silence', first: step.first, isSilent: true };
     try {
       await concurrency.progress.expect(moment);
     } catch (error) {
       if (!(error instanceof CaseFailure) || error.failure.crash) throw error;
-      // These say which of a plan's silences it was, even if the plan is not shrunk.
-      const traits = traitsOfStep(step).map((trait) => `blocked: ${trait}`);
-      const failure = { ...error.failure, traits };
+      const blocker = await this.findBlocker(clients);
+      const failure = { ...error.failure, step, ...(blocker && blockedBy(blocker, step)) };
       if (!isKnown(failure)) throw new CaseFailure(failure);
     }
   }
+
+  /** Disconnects one client after the other, and returns the one whose leaving ends the hang. */
+  private async findBlocker(clients: Clients): Promise<Party | undefined> {
+    const { progress } = this.parts.concurrency;
+    if (clients.size === 0 || (await progress.isMadeSoon())) return undefined;
+    for (const [party, client] of clients) {
+      client[Symbol.dispose]();
+      clients.delete(party);
+      if (!(await progress.isMadeSoon())) continue;
+      this.execution.lines.push(`the hang ends when this client leaves: ${describeParty(party)}`);
+      return party;
+    }
+    return undefined;
+  }
+}
+
+function describeParty(party: Party): string {
+  return descriptions[party] ?? `a client of ${party} reads nothing`;
+}
+
+/** The traits identify a hang even if its plan is not shrunk, and shrinking begins with the step. */
+function blockedBy(party: Party, step: SilenceStep): Pick<Failure, 'traits' | 'request'> {
+  const chores = (step.chores ?? []).map(({ f }) => `blocked beside ${f}`);
+  return { traits: [`blocked by ${party}`, ...chores], request: { ...step, of: [party] } };
 }

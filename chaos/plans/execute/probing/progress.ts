@@ -65,6 +65,7 @@ const texts: Readonly<Record<ProgressKind, readonly [actual: string, expected: s
 const TTL_MS_MAX = 10_000;
 /** A member that has failed one check gets this share of the time to show that it serves reads. */
 const SECOND_WAIT_SHARE = 0.25;
+const SHORT_WAIT_SHARE = 0.075;
 
 export class Progress {
   /** Whether the alarms that the steps may have raised are disarmed. */
@@ -120,29 +121,32 @@ export class Progress {
     if (laggards.length > 0) throw await this.failureOf('events', laggards, moment);
   }
 
-  private async laggardsIn(kind: ProgressKind, judged: Judged): Promise<readonly Laggard[]> {
-    const { execution, store, marker } = this;
-    const { writtenRevision } = store;
+  /** Whether all members serve and deliver events within a short wait. This is no verdict. */
+  async isMadeSoon(): Promise<boolean> {
+    const limitMs = SHORT_WAIT_SHARE * this.execution.patienceMs;
+    for (const kind of ['events', 'writes', 'reads'] as const)
+      if ((await this.laggardsIn(kind, this.members.serving, limitMs)).length > 0) return false;
+    return true;
+  }
+
+  private async laggardsIn(
+    kind: ProgressKind,
+    judged: Judged,
+    limitMs?: number,
+  ): Promise<readonly Laggard[]> {
+    const { marker } = this;
+    const { writtenRevision } = this.store;
     switch (kind) {
       case 'events':
-        return this.laggards(judged, (member) => this.lateEvents(member, writtenRevision));
+        return this.laggards(judged, (member) => this.lateEvents(member, writtenRevision), limitMs);
       case 'expiry':
         this.marker = undefined;
         if (marker === undefined || this.mayHaveAlarm) return [];
         return this.laggardsInExpiry(judged, marker);
       case 'writes':
-        return this.laggards(judged, async (member, timeoutMs) => {
-          // A plan without traffic checks its revisions exactly, so its write must take none.
-          const reply = store.hasBegun
-            ? await store.send(creation(store), member, timeoutMs)
-            : await execution.send(member, emptyWrite, timeoutMs);
-          return problemOf(
-            reply,
-            this.mayHaveAlarm || this.limits.hasSmallQuota || !store.hasBegun,
-          );
-        });
+        return this.laggards(judged, (member, ms) => this.lateWrite(member, ms), limitMs);
       case 'reads':
-        return this.laggards(judged, (member, timeoutMs) => this.lateRead(member, timeoutMs));
+        return this.laggards(judged, (member, ms) => this.lateRead(member, ms), limitMs);
     }
   }
 
@@ -153,6 +157,15 @@ export class Progress {
     if (position.error !== undefined && this.mayHaveAlarm) return Promise.resolve(undefined);
     const cause = position.error === undefined ? '' : `, and has ended: ${position.error}`;
     return Promise.resolve(`its watch is at revision ${position.revision} of ${due}${cause}`);
+  }
+
+  private async lateWrite(member: number, timeoutMs: number): Promise<string | undefined> {
+    const { execution, store } = this;
+    // A plan without traffic checks its revisions exactly, so its write must take none.
+    const reply = store.hasBegun
+      ? await store.send(creation(store), member, timeoutMs)
+      : await execution.send(member, emptyWrite, timeoutMs);
+    return problemOf(reply, this.mayHaveAlarm || this.limits.hasSmallQuota || !store.hasBegun);
   }
 
   private async lateRead(member: number, timeoutMs: number): Promise<string | undefined> {

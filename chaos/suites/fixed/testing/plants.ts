@@ -1,5 +1,5 @@
 /** Injects a defect into reference members: a preloaded script patches one built method. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -52,6 +52,7 @@ export function nodeArgvFor(
 }`;
   });
   const script = join(directory, `${defects[0]!.className}-${defects[0]!.method}.js`);
+  mkdirSync(directory, { recursive: true });
   writeFileSync(script, [PRELUDE, ...patches].join('\n'));
   const unbundled = join(packageDirectory(), 'src', 'packaging', 'testing', 'unbundled.cjs');
   return ['--require', unbundled, '--require', script];

@@ -19,7 +19,6 @@ import { plans } from '../../../plans/draw/drawPlan';
 import { trafficPlans } from '../../../plans/draw/traffic';
 import { fitted, fittedOrReason, withRejectedFeatures } from '../../../plans/format/fit';
 import type { Plan } from '../../../plans/format/plan';
-import { without } from '../../../plans/format/shapes';
 import { readPlan } from '../../../plans/format/planFile';
 import { isAccepted } from '../../../plans/search/controls';
 import {
@@ -40,11 +39,12 @@ import {
   openExecutor,
   type OpenedExecutor,
 } from '../../../plans/search/openExecutor';
-import { finishSecondsOf, HANG_CONFIRMATION_MS, startClock } from '../../../time/budget';
+import { finishSecondsOf, startClock } from '../../../time/budget';
 import type { ExploreWork } from '../../../stage/test';
 import { planWithoutFlaws } from '../../../plans/search/avoidance';
 import { titleOf } from '../../../plans/execute/titles';
 import { needsRepeat } from '../../../plans/triage/confirmation';
+import { Deadline } from './deadline';
 
 export const EXPLORE = 'explore';
 export const CASES_DEFAULT = 60;
@@ -94,13 +94,14 @@ export async function explore(
   const isLong = planFile === undefined && (cases > SHORT_CASES || hasTime());
   await using workers = choice && isLong && !scope.isLive ? new Workers(choice) : undefined;
   const sizes = [...scope.features.keys()];
+  const deadline = new Deadline(context);
   const search: Search = new Search({
     executor,
     earlier,
     fit: (plan) => fittedOrReason(plan, withRejectedFeatures(scope)),
     replaysStored: true,
     findingOf: findingOfDefect,
-    choose: (number, known) => ({ plan: inTime(choose(number, known).plan, context) }),
+    choose: (number, known) => ({ plan: deadline.fit(choose(number, known).plan) }),
     turn: context.turn,
     otherBuild: opened.otherBuild,
     runCase: workers?.caseRunnerOf(executor),
@@ -137,7 +138,7 @@ export async function explore(
   else {
     await search.run();
     onReplays?.(search.replayed.map(({ replay }) => replay));
-    stage.notes.push(...notesOf(search, scope));
+    stage.notes.push(...notesOf(search, scope), ...deadline.notes);
     writeRecords(search, directory);
   }
   if (search.totals.faults > 0) stage.faults.countUnrecorded('planned fault', search.totals.faults);
@@ -149,13 +150,6 @@ export async function explore(
   // A single plan may fail at its first request, before any response agrees with the model.
   const check = planFile === undefined ? workCheck : { ...workCheck, evidence: {} };
   return [...results, workResult(check, search, scope, casesMin, stopReason)];
-}
-
-/** Shortly before the deadline, a hang could only leave the run without a verdict. */
-function inTime(plan: Plan, { turn }: Partial<SearchSettings>): Plan {
-  if ((turn?.msLeft?.() ?? Infinity) > HANG_CONFIRMATION_MS) return plan;
-  const steps = plan.steps.filter(({ f }) => f !== 'silence');
-  return { ...plan, cluster: without(plan.cluster, 'aged'), steps };
 }
 
 function usualWorkOf({

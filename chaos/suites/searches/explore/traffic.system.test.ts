@@ -4,8 +4,11 @@ import { join } from 'node:path';
 import { beyondSample, sampled } from '../../../../properties/setup/sample';
 import { op } from '../../../../src/history';
 import type { Observer } from '../../../plans/execute/execution';
+import type { Failure } from '../../../plans/execute/failure';
 import { restart, type Plan } from '../../../plans/format/plan';
 import { choreNames, silentClients, trafficKinds } from '../../../plans/format/trafficSteps';
+import type { Counterexample } from '../../../plans/triage/defects';
+import { observe } from '../../../plans/triage/replay';
 import type { PlantedDefect } from '../../fixed/testing/plants';
 import { executorOf, plantedWith, reference, run } from './testing/runPlans';
 
@@ -80,6 +83,35 @@ sampled(3, it.concurrent).each<[RegExp, Plan['steps'], PlantedDefect]>([
   expect(failure?.symptom ?? doubt).toMatch(symptom);
 });
 
+it('each hang of a plan is reported, with the client whose leaving ends it', async () => {
+  // Writes wait while a backup is being sent, and for ever after the second one has begun.
+  const defect = ofBackend(
+    'snapshotFile',
+    `const { propose } = this;
+    const isFirst = !this.hasSent;
+    this.hasSent = true;
+    return right.apply(this, given).then((file) => {
+      const close = file.close.bind(file);
+      this.propose = () => { ${NEVER} };
+      file.close = () => (isFirst && (this.propose = propose), close());
+      return file;
+    });`,
+  );
+  const silence = { f: 'silence', of: ['watch', 'snapshot', 'preface'], bytes: 1e6 } as const;
+  const steps = [silence, { ...silence, chores: [{ f: 'hashKv' }] }] as const;
+  const seen: Failure[] = [];
+  const options = {
+    patienceMs: 10_000,
+    onOther: (found: Counterexample) => seen.push(found.failure),
+  };
+  await observe(executorOf(plantedWith(defect)), { cluster: { members: 1 }, steps }, options);
+  const blocked = seen.filter(({ symptom }) => symptom === 'blocked:writes');
+  expect(blocked.map(({ step, traits }) => ({ step, traits }))).toEqual([
+    { step: steps[0], traits: ['blocked by snapshot'] },
+    { step: steps[1] },
+  ]);
+});
+
 it('a member that takes longer to start than to respond has not failed', async () => {
   const slow =
     'if (isRestarted) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6000);';
@@ -88,6 +120,16 @@ it('a member that takes longer to start than to respond has not failed', async (
   const options = { isKnown: () => false, patienceMs: 5_000, lastPhase: 'steps' } as const;
   const { failure, doubt } = await executor.run(plan, options);
   expect({ failure, doubt }).toEqual({});
+});
+
+beyondSample(it)('a crash while a cluster is aged is a failure of its plan', async () => {
+  const defect = ofBackend(
+    'propose',
+    'if ((this.count = (this.count ?? 0) + 1) > 20) process.exit(3);',
+  );
+  const plan = { cluster: { members: 1, aged: true }, steps: [] };
+  const { failure, doubt } = await run(plan, plantedWith(defect));
+  expect(failure?.kind.kind ?? doubt).toBe('crash');
 });
 
 beyondSample(it)('each aged plan starts with a copy of one long past', async () => {

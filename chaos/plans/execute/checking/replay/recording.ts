@@ -43,6 +43,18 @@ export interface Recording {
   readonly hasOtherWriters?: boolean;
 }
 
+/** Returns what was known at some time, when the requests in flight still had no response. */
+export function recordingAt(recording: Recording, nowMs: number): Recording {
+  const pending: Reply = { type: 'lost', error: 'no response yet' };
+  const exchanges = recording.exchanges
+    .filter(({ startMs }) => startMs < nowMs)
+    .map((one) => (one.endMs <= nowMs ? one : { ...one, reply: pending }));
+  const watches = recording.watches.map((watch) => {
+    return { ...watch, batches: watch.batches.filter(({ atMs }) => atMs <= nowMs) };
+  });
+  return { ...recording, exchanges, watches };
+}
+
 export function isKeyRequest(request: Request): boolean {
   return isTxnOperation(request) || request.f === 'rangeStream';
 }

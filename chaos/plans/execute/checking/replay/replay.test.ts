@@ -1,8 +1,9 @@
 import { create, get, update } from '../../../../../src/etcd/kubernetes/requests';
 import { op, type EtcdKeyValue } from '../../../../../src/history';
 import type { Reply } from '../../sending/reply';
-import type { WatchBatch } from './recording';
-import { lost, RecordedStore } from './testing/recordings';
+import { recordingAt, type WatchBatch } from './recording';
+import { replay } from './replay';
+import { lost, modelOptions, RecordedStore } from './testing/recordings';
 
 const old = { key: 'a', value: '0', mod: 2, create: 2, version: 1 };
 const a = { key: 'a', value: '1', mod: 3, create: 2, version: 2 };
@@ -51,6 +52,22 @@ describe('without any watch, the acknowledged writes decide a response', () => {
     const keeping = (key: string) => op.put(key, '', { ignoreValue: true });
     expect(symptomsOf(written().send(keeping('c')))).toEqual([]);
     expect(symptomsOf(written().send(keeping('a'), noKey))).toEqual(['rejected:put']);
+  });
+});
+
+describe('a recording that is cut off', () => {
+  const symptomsAt = (store: RecordedStore, nowMs: number) =>
+    replay(recordingAt(store, nowMs), modelOptions).violations.map((one) => one.failure.symptom);
+
+  it('keeps its wrong responses, and forgets the later changes without a cause', () => {
+    const store = written().send(list, served(read(b), 4));
+    store.apply(op.delete('a'));
+    expect(symptomsAt(store.watch(), 45)).toEqual(['wrong-kvs:range']);
+  });
+
+  it('still has a write in flight as the cause of what a read has seen', () => {
+    const store = written().send(op.put('c', '1'), { afterMs: 100 }).send(list).watch();
+    expect(symptomsAt(store, 55)).toEqual([]);
   });
 });
 

@@ -24,7 +24,10 @@ import type { Replayed } from './timeline';
 type Verdict = Violation | 'right' | 'unknown';
 
 /** The errors that depend only on a request and on the keys. */
-const ERRORS_OF_KEYS = /^etcdserver: (?:key not found|mvcc: required revision is a future)/;
+const errorsOfKeys = [
+  'etcdserver: key not found',
+  'etcdserver: mvcc: required revision is a future revision',
+];
 /** A sequential request may get these fields wrong without any harm to the order of writes. */
 const OF_METADATA = /^wrong-(?:versions|create|lease)/;
 /** The counterexample lists this many of the keys that the request reads. */
@@ -84,7 +87,8 @@ function inWindow(exchange: Recorded, facts: Facts): Verdict {
 /** A rejection has no revision. The recording does not say who may do what, or what is full. */
 function ofRejected(exchange: Recorded, facts: Facts): Verdict {
   const { reply } = exchange;
-  const isOfKeys = reply.type === 'rejected' && reply.isCertain && ERRORS_OF_KEYS.test(reply.error);
+  const isOfKeys =
+    reply.type === 'rejected' && reply.isCertain && errorsOfKeys.includes(reply.error);
   return isOfKeys ? inWindow(exchange, facts) : 'unknown';
 }
 

@@ -17,6 +17,8 @@ export interface Delivery {
 
 const TICK_MS = 10;
 
+export const modelOptions = { limits: limitsOf([]), hasGaps: true, isKubernetes: false };
+
 export const lost = (): Reply => ({ type: 'lost', error: 'timeout' });
 
 export class RecordedStore implements Recording {
@@ -56,6 +58,6 @@ export class RecordedStore implements Recording {
   }
 
   check(isKubernetes = false): ReplayResult {
-    return replay(this, { limits: limitsOf([]), hasGaps: true, isKubernetes });
+    return replay(this, { ...modelOptions, isKubernetes });
   }
 }
