@@ -89,8 +89,12 @@ export const namedDefects: readonly NamedDefect[] = [
     title: 'A member with automatic compaction can panic while it starts',
     checks: ['generated-cases'],
     introducedIn: ['3.6.0'],
-    isShownBy: ({ crash }) =>
-      crash !== undefined && [crash.function, crash.caller].join().includes('v3compactor.'),
+    // A crash has only two frames, and the compactor may be the third.
+    isShownBy: ({ crash, traits }) =>
+      [crash?.function, crash?.caller].join().includes('v3compactor.') ||
+      (crash?.caller === 'etcdserver.(*EtcdServer).Compact' &&
+        hasAll(traits, '--auto-compaction-retention') &&
+        !hasAll(traits, 'compact')),
   },
   {
     id: 'etcd:defragmentation-beside-backup',
@@ -98,6 +102,13 @@ export const namedDefects: readonly NamedDefect[] = [
     checks: ['generated-cases'],
     introducedIn: ['3.4.23'],
     isShownBy: ({ traits }) => hasAll(traits, 'blocked by snapshot', 'blocked beside defragment'),
+  },
+  {
+    id: 'etcd:joining-an-idle-cluster',
+    title: 'A new member of a cluster with over 5,000 entries does not start until a client writes',
+    checks: ['generated-cases'],
+    introducedIn: ['3.7.5'],
+    isShownBy: ({ traits }) => hasAll(traits, 'joins after a write', 'aged'),
   },
   {
     id: 'etcd:rejected-peer-url',
@@ -116,6 +127,16 @@ export const namedDefects: readonly NamedDefect[] = [
     title: 'Disarming an alarm for member id 0 leaves the alarms of the members',
     introducedIn: ['3.5.0'],
     ...bySymptom('kept-alarms'),
+  },
+  {
+    id: 'etcd:hash-after-compacting-zero',
+    title: 'After a compaction at revision 0, HashKV keeps returning the hash of that moment',
+    checks: ['generated-cases'],
+    introducedIn: ['3.7.5'],
+    // Only a raw call compacts at revision 0.
+    isShownBy: ({ marks, traits }) =>
+      hasAll(traits, 'calls', 'compact') &&
+      ['field:HashKv.compactRevision', 'safeguard:no hashKv'].some((one) => hasAll(marks, one)),
   },
   {
     id: 'etcd:lock-status-codes',

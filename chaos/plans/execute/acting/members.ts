@@ -25,7 +25,7 @@ const SNAPSHOT_ENTRIES = 24;
 const STOP_MS = 30_000;
 
 /** A member that starts may first wait for each of its peers, so it gets this much more time. */
-const START_FACTOR = 3;
+export const START_FACTOR = 3;
 
 const noReads = { kind: findingKinds.hang, symptom: 'no-reads' } as const;
 const noToken = { kind: kinds.tokens, symptom: 'no-valid-token' } as const;

@@ -1,14 +1,14 @@
 /** Changes the membership as an operator would, and checks that every member lists the result. */
-import { findingKinds } from '../../../../models';
 import { ClusterService, type Member } from '../../../../src/api';
-import { hasResponse, Undecided } from '../../../stage';
+import { Undecided } from '../../../stage';
 import { kinds } from '../../format/kinds';
 import type { membershipChanges, StepOf } from '../../format/plan';
 import type { Role } from '../../format/symptoms';
 import { CaseFailure } from '../failure';
 import { memberListAt } from '../sending/memberList';
+import { expectJoining } from './joining';
 import type { Members } from './members';
-import { REQUEST_MS, type Execution } from '../execution';
+import type { Execution } from '../execution';
 import type { Reply } from '../sending/reply';
 import { promoteUnstarted } from './unsafeChanges';
 
@@ -80,7 +80,7 @@ export class Membership {
 
   private async add(member: number, isLearner: boolean): Promise<void> {
     const { members, execution } = this;
-    const { cluster, names, sender } = execution;
+    const { cluster, names } = execution;
     const name = names[member]!;
     const text = `add ${name} as a ${isLearner ? 'learner' : 'voter'}, without data`;
     await this.apply(member, isLearner ? 'learner' : 'voter', text, (asked) =>
@@ -99,15 +99,7 @@ export class Membership {
     members.markRecovered(member);
     members.rebuilt = member;
     // A member that is interrupted before it has joined may rightly refuse to start again.
-    const failure = {
-      kind: findingKinds.hang,
-      symptom: 'no-joining',
-      expected: 'a response',
-    } as const;
-    await execution.expect(failure, async () => {
-      const outcome = await sender.client.status({ endpoint: member, timeoutMs: REQUEST_MS });
-      return hasResponse(outcome) ? undefined : `${name} does not respond after it was added`;
-    });
+    await expectJoining(execution, members, member);
     await members.settle();
   }
 
