@@ -140,6 +140,18 @@ export interface Explanation {
   readonly remedyUrl: string;
 }
 
+/** What a process keeps for each repetition of a round trip, and where it has allocated that. */
+export interface LeakDetails {
+  /** By quantity: `bytes`, `objects`, `anonymous`, `goroutines` and `files`. */
+  readonly size: Readonly<Record<string, number>>;
+  /** The functions that allocate it, the largest first. It is empty without a profile. */
+  readonly allocations: readonly string[];
+  /** The requests that cause it. Each completes "for each". */
+  readonly requests: readonly string[];
+  /** The signatures that its requests give it, and those that another run might. */
+  readonly otherSignatures: readonly string[];
+}
+
 export interface FindingDetails {
   /** One sentence that says what the check observed, as evidence for the finding. */
   readonly observed: string;
@@ -154,6 +166,7 @@ export interface FindingDetails {
   readonly expected?: string;
   readonly actual?: string;
   readonly crash?: Crash;
+  readonly leak?: LeakDetails;
   readonly explanation?: Explanation;
   /** Stable tags, such as request options, that tell apart defects found by the same check. */
   readonly traits?: readonly string[];

@@ -18,6 +18,7 @@ export { assertHolds, chaosMatchers } from './matcher';
 export type { ChaosMatchers, RuleHistory, Rules } from './matcher';
 export type { ClientsOptions, OwnWorkload, Turn } from './ownWorkload';
 export type { LeakOptions } from './leaks';
+export type { LiveHeap } from '../suites/leaks/meters';
 export type { SweepOptions, SweepResult } from './sweep/options';
 export { storageWorkload } from './storageWorkload';
 export type { StorageOptions } from './storageWorkload';

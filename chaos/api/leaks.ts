@@ -1,9 +1,13 @@
 /** The leak check of a user's test, for the built-in round trips or for one of their own. */
+import { inspect } from 'node:util';
+
 import { checkOptions, type Schema } from '../cluster/targets/checkOptions';
+import { TestMistake } from '../cluster/targets/target';
 import { inParallel, type Stage } from '../stage';
 import { findLeaks, wholeScope } from '../suites/leaks/builtIn';
-import { ClusterSampler } from '../suites/leaks/clusterSampler';
+import { ClusterSampler, type SamplerOptions } from '../suites/leaks/clusterSampler';
 import { outcomeOf, type LeakOutcome } from '../suites/leaks/outcome';
+import type { StoreOptions } from './store';
 
 export interface LeakOptions {
   /** The repetitions of the first round. More of them show a smaller leak. Default 1,000. */
@@ -20,14 +24,29 @@ const schema: Schema<LeakOptions> = {
   concurrency: 'a positive integer',
 };
 
+function checked(liveHeap: NonNullable<StoreOptions['liveHeap']>): SamplerOptions['liveHeap'] {
+  const isAmount = (one: unknown): boolean => typeof one === 'number' && one >= 0 && one < Infinity;
+  return async (member) => {
+    const given = await liveHeap(member);
+    const heap = typeof given === 'object' && given !== null ? given : { bytes: given };
+    if (isAmount(heap.bytes) && isAmount(heap.objects ?? 0))
+      return { bytes: heap.bytes, objects: heap.objects };
+    throw new TestMistake(
+      `liveHeap must return a number of bytes or { bytes, objects }, not ${inspect(given)}`,
+    );
+  };
+}
+
 export async function checkLeaks(
   stage: Stage,
   hasShortLog: boolean,
+  { liveHeap }: StoreOptions,
   what?: string,
   roundTrip?: OwnRoundTrip,
   options: LeakOptions = {},
 ): Promise<LeakOutcome> {
-  if (what === undefined) return findLeaks(stage, { ...wholeScope, leaksMax: 1 }, hasShortLog);
+  const measures = { hasShortLog, liveHeap: liveHeap && checked(liveHeap) };
+  if (what === undefined) return findLeaks(stage, { ...wholeScope, proofsMax: 1 }, measures);
   if (typeof what !== 'string' || typeof roundTrip !== 'function') {
     const example = "noLeaks('session that is closed', (i) => openAndClose(i))";
     throw new TypeError(`noLeaks takes a name and a function, as in ${example}`);
@@ -40,8 +59,8 @@ export async function checkLeaks(
       stage.signal.throwIfAborted();
       await roundTrip(serial++);
     });
-  const sampler = await ClusterSampler.open(stage, hasShortLog);
+  using sampler = await ClusterSampler.open(stage, measures);
   // The user's client may be connected to any member.
   await sampler.addOtherMembers();
-  return outcomeOf(sampler, [{ id: what, what, count, repeat }], 1);
+  return await outcomeOf(sampler, [{ id: what, what, count, repeat }], 1);
 }

@@ -25,6 +25,7 @@ import {
   type PortLayout,
 } from '../cluster/targets/setupSchema';
 import { withUsers, type UserAccess } from '../cluster/targets/users';
+import type { LiveHeap } from '../suites/leaks/meters';
 import { checkOptions, type Schema } from '../cluster/targets/checkOptions';
 import {
   noteCredentials,
@@ -94,6 +95,12 @@ export interface StoreOptions extends Partial<CustomApi>, PortLayout {
    * the test's function names `noLeaks`.
    */
   readonly profiling?: boolean;
+  /**
+   * Function that makes a member collect its garbage, and returns its live bytes, for `noLeaks`.
+   *
+   * It may return `{ bytes, objects }`. Default: the member's profile at `/debug/pprof/heap`.
+   */
+  readonly liveHeap?: (member: MemberInfo) => number | LiveHeap | Promise<number | LiveHeap>;
   /** Time limit for the members to start. Default 30,000 (containers: 60,000). */
   readonly readyLimitMs?: number;
 }
@@ -119,6 +126,7 @@ export const storeSchema: Schema<StoreOptions> = {
   fileCalls: 'a boolean',
   messages: 'a boolean',
   profiling: 'a boolean',
+  liveHeap: 'a function',
   readyLimitMs: 'a positive integer',
 };
 

@@ -354,7 +354,7 @@ export class TestCluster {
       throw new TestMistake('noLeaks() needs the option `profiling: true`');
     this.state.vacuity.hasOwnAssertions = true;
     const outcome = await this.state.step('noLeaks()', () =>
-      checkLeaks(stage, takesFlags, what, roundTrip, options),
+      checkLeaks(stage, takesFlags, this.store, what, roundTrip, options),
     );
     await this.assertPassed('leaks', resultsOf(outcome));
     process.stderr.write(`noLeaks(${what ?? ''}) passed with ${outcome.limits}.\n`);

@@ -31,6 +31,8 @@ export interface FailVerdict extends FailDetails {
   readonly verdict: 'fail';
   /** Complete findings, crashes included, of a test that uses several clusters. Default none. */
   readonly findings?: readonly ProvenFinding[];
+  /** Set if `findings` lacks the crashes, which the runner must then add. Default false. */
+  readonly omitsCrashes?: boolean;
   /** Independent failures of the same run, each of another `kind`. Default none. */
   readonly others?: readonly FailVerdict[];
   /** Why the test has no verdict even if all its findings are accepted. */

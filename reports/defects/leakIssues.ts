@@ -8,11 +8,16 @@ function leaksOf(...roundTrips: readonly string[]): readonly Symptom[] {
   );
 }
 
+export function signaturesOf({ checks }: UpstreamIssue): readonly string[] {
+  return checks.flatMap((check) => (typeof check === 'string' ? [] : (check.signature ?? [])));
+}
+
 export const leakIssues: readonly UpstreamIssue[] = [
   {
     id: 'etcd-io/etcd#11495',
     title: 'A follower keeps memory for each lease that was ever granted',
     checks: leaksOf('LeaseGrant', 'leased-key', 'expired-lease'),
+    allocations: /^lease\./,
     trigger: 'client',
     isSentByKubernetes: true,
     fixedIn: ['3.4.6'],
@@ -32,6 +37,7 @@ export const leakIssues: readonly UpstreamIssue[] = [
     id: 'etcd:proxy-keeps-read-keys',
     title: 'The gRPC proxy keeps memory for each key that was ever read through it',
     checks: leaksOf('Range@proxy', 'Txn@proxy'),
+    allocations: /^(?:cache|adt)\./,
     trigger: 'client',
     fixedIn: [],
   },
@@ -39,6 +45,7 @@ export const leakIssues: readonly UpstreamIssue[] = [
     id: 'etcd:compacted-watches-are-kept',
     title: 'A watch that is canceled as compacted stays in memory until its client cancels it too',
     checks: leaksOf('compacted-watch', 'compacted-watch@proxy'),
+    allocations: /^mvcc\.watchableStore\.watch$/,
     trigger: 'client',
     fixedIn: [],
   },

@@ -125,10 +125,11 @@ function hasTraits({ traits = [] }: Finding, requiredTraits: readonly string[] =
 }
 
 function hasSymptom(finding: Finding, { kinds, traits, signature, fault }: Symptom): boolean {
+  const signatures = [finding.signature, ...(finding.leak?.otherSignatures ?? [])];
   return (
     (kinds?.includes(finding.kind) ?? finding.kind !== 'hang') &&
     hasTraits(finding, traits) &&
-    (signature === undefined || finding.signature === signature) &&
+    (signature === undefined || signatures.includes(signature)) &&
     !hasTraits(finding, [INCIDENTAL]) &&
     (fault === undefined || `${finding.fault?.name} `.startsWith(`${fault} `))
   );
@@ -150,6 +151,8 @@ function candidateOf(issue: UpstreamIssue, checkId: string, finding: Finding): C
   const { id, panics = [], crashTriggers = [] } = issue;
   const symptoms = symptomsOf(issue, checkId);
   const { crash, counts, traits: own = [] } = finding;
+  if (finding.leak?.allocations.some((name) => issue.allocations?.test(name) === false))
+    return false;
   if (issue.trait !== undefined && own.includes(issue.trait)) return { id };
   // A plan that the deadline left unshrunk may have the traits by chance.
   const isUnshrunk = counts?.['replays'] === 0;

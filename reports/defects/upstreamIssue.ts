@@ -45,6 +45,8 @@ export interface UpstreamIssue {
   readonly savedPlans?: readonly string[];
   /** A trait that identifies the defect, whichever check was running. */
   readonly trait?: string;
+  /** For a leak: the functions that allocate it. Whatever else leaks beside it is another defect. */
+  readonly allocations?: RegExp;
   readonly panics?: readonly Panic[];
   /** The traits of the requests that cause the crash, whatever a release prints for it. */
   readonly crashTriggers?: readonly (readonly string[])[];

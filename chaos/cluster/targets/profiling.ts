@@ -12,8 +12,10 @@ const optionalSettings = {
   'snapshot-catchup-entries': '500',
   'bcrypt-cost': '4',
 };
+/** A token that is not used for this long is dropped, so that logins leave nothing behind. */
+export const TOKEN_SECONDS = 3;
 /** Go's default rate of samples misses a small leak. Short stacks make its profile cheap. */
-export const goProfiling: Environment = { GODEBUG: 'memprofilerate=131072,profstackdepth=8' };
+export const goProfiling: Environment = { GODEBUG: 'memprofilerate=16384,profstackdepth=16' };
 
 /** Returns what members with these `flags` need to serve a heap profile and keep a short log. */
 export function profilingSetup(
@@ -25,7 +27,8 @@ export function profilingSetup(
   const argv = [...commonFlags];
   const environment = { ...goProfiling };
   const noSyncs = !needsSyncs && dialect === 'etcd' && { 'unsafe-no-fsync': 'true' };
-  for (const [name, value] of Object.entries({ ...optionalSettings, ...noSyncs })) {
+  const briefTokens = dialect === 'etcd' && { 'auth-token-ttl': String(TOKEN_SECONDS) };
+  for (const [name, value] of Object.entries({ ...optionalSettings, ...noSyncs, ...briefTokens })) {
     if (dialect === 'reference') argv.push(`--${name}=${value}`);
     // A store ignores a variable that it lacks, but etcd rejects one that is also a flag.
     else if (!flags.some((flag) => flag.includes(name)))

@@ -1,10 +1,16 @@
 /** No built-in test may pass on a store that hangs, rejects all or returns empty responses. */
 import { sampled } from '../../../properties/setup/sample';
+import { RawClient } from '../../../src/etcd/client/rawClient';
 import type { Situation } from '../harness/situation';
 import { runTest } from '../../stage';
 import { clientOf } from '../../cluster/targets/storeClient';
 import { situations } from '.';
-import { noOpCluster, silentClient, type ResponseMode } from './testing/silentStore';
+import {
+  noOpCluster,
+  silentClient,
+  silentRawClient,
+  type ResponseMode,
+} from './testing/silentStore';
 
 // Mock the metrics and the client, which would otherwise need a real store.
 jest.mock('./resources/gauges', () => {
@@ -15,20 +21,12 @@ jest.mock('./resources/gauges', () => {
   ]);
   return { gaugesOf: () => Promise.resolve(fixedGauges) };
 });
-jest.mock('../leaks/meters', () => ({
-  meterOf: () => Promise.resolve(() => Promise.resolve({ amounts: {}, noise: {} })),
-}));
-jest.mock('../../../src/etcd/client/rawClient', () => {
-  const error = { type: 'info', code: 'unavailable', error: 'no response' };
-  const call = () => ({ error, messages: [], ended: Promise.resolve(), send: () => undefined });
-  return {
-    RawClient: class {
-      open = call;
-      start = call;
-      [Symbol.dispose] = () => undefined;
-    },
-  };
+// No memory ever grows, so only the responses can keep the leak check from passing.
+jest.mock('../leaks/meters', () => {
+  const reading = { role: 'member', amounts: { bytes: 0 }, noise: { bytes: 1 }, sites: {} };
+  return { meterOf: () => Promise.resolve(() => Promise.resolve(reading)) };
 });
+jest.mock('../../../src/etcd/client/rawClient');
 jest.mock('../../cluster/targets/storeClient');
 jest.mock('../../time/machine', () => ({
   ...jest.requireActual<object>('../../time/machine'),
@@ -51,6 +49,8 @@ async function verdictOf(
     .mocked(clientOf)
     .mockClear()
     .mockImplementation(() => silentClient(responseMode));
+  const rawClient = silentRawClient(responseMode);
+  jest.mocked(RawClient).mockImplementation(() => rawClient);
   const makeCluster = () => Promise.resolve(noOpCluster());
   void runTest(situation, { makeCluster, seed: 'silent' }).then((run) => {
     ({ verdict } = run.stop === undefined ? run.result : run.stop);

@@ -121,7 +121,8 @@ function asConfirmed(finding: Finding, runs: readonly SituationRun[]): Finding {
 /** Returns a crash from the same test run that may have caused this finding, if any. */
 function causeOf({ finding, run }: Occurrence): Finding | undefined {
   const { crash, kind, category } = finding;
-  const isIndependent = crash !== undefined || kind === 'hang' || notCausedByCrashes.has(category);
+  const isOfOwnKind = kind === 'hang' || kind === 'leak';
+  const isIndependent = crash !== undefined || isOfOwnKind || notCausedByCrashes.has(category);
   return isIndependent ? undefined : run.crashes[0]?.finding;
 }
 

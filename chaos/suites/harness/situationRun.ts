@@ -88,7 +88,7 @@ export async function runSituation(
   const judgement = verdictOf(run, isInterrupted);
   const failure = judgement.verdict === 'fail' ? judgement : undefined;
   const violations = failure ? [failure, ...(failure.others ?? [])] : [];
-  const exits = failure?.findings ? [] : (stage?.crashes ?? []);
+  const exits = failure?.findings && !failure.omitsCrashes ? [] : (stage?.crashes ?? []);
   const crashes = exits.filter((exit) => !hasLostPort(exit));
   return {
     // The mark of the offending step is a function, and the findings already describe that step.

@@ -1,11 +1,21 @@
 /** Measures the leader and a follower of a cluster, once they have dropped its old revisions. */
 import { sum } from '../../../src/base/helpers/lists';
 import { isUnsupported, type EtcdClient } from '../../../src/etcd/client';
+import { Login, type User } from '../../../src/etcd/client/login';
+import type { MemberInfo } from '../../cluster/targets/addresses';
+import { clientOf } from '../../cluster/targets/storeClient';
 import type { Member } from '../../cluster/targets/target';
-import { inParallel, type Stage } from '../../stage';
+import { inParallel, Undecided, type Stage } from '../../stage';
 import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
-import { meterOf, type Meter, type Role } from './meters';
-import type { Sample, Sampler } from './search';
+import { meterOf, type LiveHeap, type Meter, type Role } from './meters';
+import type { Sample, Sampler } from './roundTrip';
+
+export interface SamplerOptions {
+  /** Whether the members keep only a few entries of their Raft log. */
+  readonly hasShortLog: boolean;
+  /** Default: a member's heap profile, if it serves one. */
+  readonly liveHeap?: ((member: MemberInfo) => Promise<LiveHeap>) | undefined;
+}
 
 /** Old releases of etcd keep 5,000 log entries in memory, whatever their flags say. */
 const LOG_ENTRIES = 5_200;
@@ -16,46 +26,53 @@ const OWN_KEY = 'raft-crucible/leaks';
 const REQUEST_HOLD_MS = 8_000;
 /** etcd does not shorten its log for 30 s after it has sent a snapshot, as to a starved peer. */
 const LOG_HOLD_MS = 31_000;
+const STATUS_MS = 1_000;
 export const CONCURRENCY = 50;
 
-export class ClusterSampler implements Sampler {
+export class ClusterSampler implements Sampler, Disposable {
   /** The first process that is measured in each role. */
   readonly processes = new Map<Role, Member>();
-  /** The processes that have failed. They keep their last reading. */
-  readonly givenUp = new Set<Role>();
+  /** Set once the proxy has crashed or hung. It then keeps its last reading. */
+  proxyFailure: string | undefined;
   /** Whether the store transfers its leadership on request. */
   canElect = false;
   private readonly meters: Meter[] = [];
   private keptRevisions = 0;
   private snapshotCount = 0;
   /** It is missing if the store has another API than etcd's. */
-  private readonly client: EtcdClient | undefined;
+  private client: EtcdClient | undefined;
 
   private constructor(
     private readonly stage: Stage,
-    private readonly hasShortLog: boolean,
+    private readonly options: SamplerOptions,
   ) {
-    const { hasOwnApi } = stage.cluster.description;
-    this.client = hasOwnApi ? undefined : stage.connect({ isRecorded: false });
+    if (!stage.cluster.description.hasOwnApi) this.logIn(undefined);
   }
 
-  static async open(stage: Stage, hasShortLog: boolean): Promise<ClusterSampler> {
+  static async open(stage: Stage, options: SamplerOptions): Promise<ClusterSampler> {
     const { cluster, names } = stage;
-    const sampler = new ClusterSampler(stage, hasShortLog);
+    const sampler = new ClusterSampler(stage, options);
     if (names.length > 1 && cluster.capabilities.has('leader')) {
       await sampler.addMember('leader', await stage.leader());
       await sampler.addMember('follower', await stage.follower());
       sampler.canElect = await sampler.acceptsTransfers();
     } else await sampler.addMember('member', names[0]!);
-    if (hasShortLog && sampler.client) await sampler.fillLog();
+    await sampler.fillLog();
     return sampler;
   }
 
   async add(role: Role, member: () => Member): Promise<void> {
     const { access, description } = this.stage.cluster;
-    const read = await meterOf(role, member, access.tls, description.hasOwnApi);
+    const { liveHeap } = this.options;
+    const ownHeap =
+      liveHeap && role !== 'proxy'
+        ? () => liveHeap(this.stage.cluster.info!(member().name))
+        : undefined;
+    const read = await meterOf(role, member, access.tls, description.hasOwnApi, ownHeap);
     let last = await read();
-    this.meters.push(async () => (this.givenUp.has(role) ? last : (last = await read())));
+    this.meters.push(async () =>
+      role === 'proxy' && this.proxyFailure ? last : (last = await read()),
+    );
     if (!this.processes.has(role)) this.processes.set(role, member());
   }
 
@@ -74,13 +91,35 @@ export class ClusterSampler implements Sampler {
     this.stage.progress(text, doneShare);
   }
 
+  notice(text: string): void {
+    this.stage.options.onNotice?.(text);
+  }
+
+  /** Makes our own requests use this login, or else that of the cluster, if it has one. */
+  logIn(user: User | undefined): void {
+    const { cluster } = this.stage;
+    const login = user && new Login(user);
+    const access = { ...cluster.access, ...(login && { login, rootLogin: login }) };
+    this.client?.close();
+    this.client = clientOf(
+      { members: () => cluster.members(), access },
+      { timeoutMs: REQUEST_HOLD_MS },
+    );
+  }
+
+  [Symbol.dispose](): void {
+    this.client?.close();
+  }
+
   async sample(idleMs: number): Promise<Sample> {
     const { stage } = this;
     // An unplanned election must not swap the roles that a finding names.
     await this.elect('leader');
-    const entries = this.hasShortLog ? 0 : await stage.highest('raftIndex');
+    const entries = this.options.hasShortLog ? 0 : await this.logIndex();
     await stage.sleep(idleMs);
     const readings = await Promise.all(this.meters.map((read) => read()));
+    // The others may rightly keep more for a member that is down.
+    if (stage.unexpectedExits.length > 0) throw new Undecided('a member crashed');
     return { readings, keptWrites: Math.max(this.keptRevisions, entries) };
   }
 
@@ -88,7 +127,7 @@ export class ClusterSampler implements Sampler {
     const { stage, snapshotCount } = this;
     await stage.sleep(Math.max(0, sinceMs + REQUEST_HOLD_MS - performance.now()));
     this.snapshotCount = sum(stage.names.map((one) => snapshotsInstalled(stage.cluster, one) ?? 0));
-    if (this.snapshotCount === snapshotCount || !this.hasShortLog) return;
+    if (this.snapshotCount === snapshotCount || !this.options.hasShortLog) return;
     await stage.sleep(LOG_HOLD_MS);
     await this.fillLog();
   }
@@ -99,11 +138,41 @@ export class ClusterSampler implements Sampler {
     if (!this.canElect) return;
     const { name } = this.processes.get(role)!;
     await stage.until(`${name} to lead`, async () => {
-      const { memberId, leaderId } = await stage.cluster.status(name);
-      if (memberId === leaderId) return true;
-      const endpoint = stage.names.indexOf(await stage.leader());
-      return (await this.client!.moveLeader(memberId, { endpoint })).type === 'ok';
+      const statuses = await Promise.all(stage.running.map((one) => this.statusOf(one)));
+      const own = statuses.find((status) => status?.name === name);
+      // A leader that was paused may not know yet that it has been deposed.
+      if (!own || statuses.some((status) => status && status.leader !== own.leader)) return false;
+      if (own.leader === own.id) return true;
+      const leader = statuses.find((status) => status?.id === own.leader);
+      if (leader === undefined) return false;
+      const endpoint = stage.names.indexOf(leader.name);
+      return (await this.client!.moveLeader(own.id, { endpoint })).type === 'ok';
     });
+  }
+
+  /** Waits until a member no longer follows this leader, or no longer is it. */
+  async untilLeaderIsLost(name: string, leader: string, limitMs: number): Promise<void> {
+    const { memberNames } = this.stage;
+    await this.stage.becomesTrue(limitMs, async () => {
+      const status = await this.statusOf(name);
+      return status !== undefined && memberNames.get(status.leader) !== leader;
+    });
+  }
+
+  /** The cluster's own probe has no login. */
+  private async statusOf(name: string) {
+    const options = { endpoint: this.stage.names.indexOf(name), timeoutMs: STATUS_MS };
+    const outcome = await this.client!.status(options);
+    if (outcome.type !== 'ok') return undefined;
+    const { header, leader, raftIndex } = outcome.value;
+    return { name, id: header?.memberId ?? 0n, leader, raftIndex: Number(raftIndex) };
+  }
+
+  private async logIndex(): Promise<number> {
+    const { stage } = this;
+    if (this.client === undefined) return 0;
+    const statuses = await Promise.all(stage.running.map((name) => this.statusOf(name)));
+    return Math.max(0, ...statuses.map((status) => status?.raftIndex ?? 0));
   }
 
   private addMember(role: Role, name: string): Promise<void> {
@@ -121,11 +190,12 @@ export class ClusterSampler implements Sampler {
   }
 
   /** Deleting a missing key adds a log entry, and changes no data. */
-  private fillLog(): Promise<void> {
+  async fillLog(): Promise<void> {
     const { stage, client } = this;
+    if (client === undefined || !this.options.hasShortLog) return;
     const key = OWN_KEY;
-    return inParallel(LOG_ENTRIES, CONCURRENCY, () =>
-      stage.retried(() => client!.deleteRange({ key })),
+    await inParallel(LOG_ENTRIES, CONCURRENCY, () =>
+      stage.retried(() => client.deleteRange({ key })),
     );
   }
 

@@ -10,6 +10,9 @@ import { makeTarget } from '../../cluster/targets/makeTarget';
 import { findOnPath } from '../../cluster/targets/processes/etcdProcess';
 import { nodeArgvFor, type PlantedDefect } from '../fixed/testing/plants';
 import { runSituation } from '../harness/situationRun';
+import { situationResults } from '../harness/situationResults';
+import * as builtIn from './builtIn';
+import { checkFake } from './testing/fakeHeap';
 import { leakSituations } from './tests';
 
 jest.setTimeout(900_000);
@@ -19,6 +22,15 @@ afterAll(() => rmSync(out, { recursive: true, force: true }));
 function environmentWith(defect: PlantedDefect) {
   const argv = nodeArgvFor([defect], mkdtempSync(join(out, 'defect-')));
   return { NODE_OPTIONS: argv.map((word) => JSON.stringify(word)).join(' ') };
+}
+
+function runOnReference(environment = {}) {
+  return runSituation(leakSituations[0]!, 1, {
+    seed: 'test',
+    directory: mkdtempSync(join(out, 'run-')),
+    makeCluster: (directory, options) =>
+      makeTarget({ kind: 'reference', runtime: 'process', environment }, directory, options),
+  });
 }
 
 /** Checks reads on one member that runs this code for each of them. */
@@ -51,7 +63,10 @@ test('noLeaks needs a short log, and boundedMemory the usual one', async () => {
 if (hasProc()) {
   test.each([
     ["fs.openSync('/dev/null')", 'keeps 1 open file for each request'],
-    ['kept.push(Buffer.alloc(5e5, 1))', /keeps \d{3},000 bytes for each request/],
+    [
+      'kept.push(Buffer.alloc(5e5, 1))',
+      /keeps \d{3},000 bytes of anonymous memory for each request/,
+    ],
   ])('without a profile, a server that runs %s leaks', async (code, message) => {
     const server = `const kept = []; http.createServer((_, response) => (${code}, response.end()))`;
     const get = ({ port }: { port: number }) => fetch(`http://127.0.0.1:${port}`);
@@ -70,7 +85,74 @@ if (hasProc()) {
     );
     await expect(run()).rejects.toThrow(message);
   });
+
+  test('a leak outside the heap is found although the store has a heap profile', async () => {
+    // A thread has a heap of its own, which the profile of the main thread does not count.
+    const keep = `(globalThis.keeper ??= new (require('node:worker_threads').Worker)(
+      'const kept = []; worker_threads = require("node:worker_threads");' +
+      'worker_threads.parentPort.on("message", () => kept.push(Buffer.alloc(32768, 1)))',
+      { eval: true, execArgv: [], env: {} })).postMessage(0);`;
+    await expect(checkReads(keep)).rejects.toThrow(
+      /3\d,000 bytes of anonymous memory for each key/,
+    );
+  });
 } else it.todo('skipped: needs Linux');
+
+describe('a store with its own API, which keeps 400 bytes for each request', () => {
+  const server = `const kept = [];
+    http.createServer(({ url }, response) => {
+      if (url === '/') kept.push(Array(50).fill(0.5));
+      else gc();
+      const bytes = process.memoryUsage().heapUsed;
+      response.end(url.startsWith(process.argv[2]) ? '# HeapAlloc = ' + bytes : String(bytes));
+    }).listen(process.argv[1], '127.0.0.1')`;
+  const get = async ({ url }: { url: string }, path = '/') => (await fetch(url + path)).text();
+  const check = (profilePath: string, options: ClusterOptions = {}) =>
+    withCluster(
+      {
+        members: 1,
+        out,
+        command: ({ clientPort }) => [
+          process.execPath,
+          '--expose-gc',
+          '-e',
+          server,
+          `${clientPort}`,
+          profilePath,
+        ],
+        ready: (member) => get(member),
+        ...options,
+      },
+      (cluster) => cluster.noLeaks('request', () => get(cluster.members[0]!)),
+    )();
+  const leak = /keeps [45]\d0 bytes for each request/;
+
+  test('leaks by the profile at its client port', () =>
+    expect(check('/debug/pprof/heap')).rejects.toThrow(leak));
+
+  test('leaks by the function liveHeap', async () => {
+    const liveHeap = async (member: { url: string }) => Number(await get(member, '/heap'));
+    await expect(check('/none', { liveHeap })).rejects.toThrow(leak);
+  });
+
+  test('gets a clear error if liveHeap returns no number', () =>
+    expect(check('/none', { liveHeap: () => NaN })).rejects.toThrow('liveHeap must return'));
+});
+
+test('a crash hides neither a leak that was proven before it, nor the work that is left', async () => {
+  const outcome = await checkFake({ holders: [{ trips: [0] }] });
+  jest.spyOn(builtIn, 'findLeaks').mockImplementationOnce(async (stage) => {
+    process.kill(stage.cluster.members()[2]!.pid!, 'SIGKILL');
+    await stage.until('the crash', () => stage.crashes.length > 0);
+    return { ...outcome, doubt: 'a member crashed' };
+  });
+  const results = situationResults(leakSituations[0]!, [await runOnReference()]);
+  expect(results.map((one) => [one.verdict, one.finding?.kind, one.symptomOf])).toEqual([
+    ['fail', 'crash', undefined],
+    ['fail', 'leak', undefined],
+    ['unknown', undefined, undefined],
+  ]);
+});
 
 if (findOnPath('etcd')) {
   test("etcd's goroutines are counted, and named by where they wait", async () => {
@@ -86,21 +168,18 @@ if (findOnPath('etcd')) {
   });
 } else it.todo('skipped: needs etcd');
 
-beyondSample(test)('memory-after-much-work names only the calls that leak', async () => {
+beyondSample(test)('memory-after-much-work has one finding for one bug in two calls', async () => {
   const environment = environmentWith({
     module: 'kv/stateMachine',
     className: 'StateMachine',
     method: 'hashKv',
     first: '(this.kept ??= []).push({ given });',
   });
-  const { failures } = await runSituation(leakSituations[0]!, 1, {
-    seed: 'test',
-    directory: out,
-    makeCluster: (directory, options) =>
-      makeTarget({ kind: 'reference', runtime: 'process', environment }, directory, options),
-  });
-  expect(failures.map(({ finding }) => finding)).toMatchObject([
-    { signature: 'leak:Hash' },
-    { signature: 'leak:HashKV', formerSignature: 'memory-after-much-work' },
-  ]);
+  const [first, ...others] = (await runOnReference(environment)).failures;
+  expect(others).toEqual([]);
+  const { signature, formerSignature, leak } = first!.finding;
+  expect(signature).toMatch(/^leak:.*hashKv$/);
+  expect(formerSignature).toBe('memory-after-much-work');
+  expect(leak!.otherSignatures).toEqual(expect.arrayContaining(['leak:Hash', 'leak:HashKV']));
+  expect(leak!.requests.filter((one) => !one.startsWith('Hash'))).toEqual([]);
 });

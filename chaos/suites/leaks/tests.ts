@@ -1,4 +1,6 @@
 /** The leak check as a test of `chaos memory`, and as three short tests of `verify`. */
+import type { Finding } from '../../../models';
+import { isInternalError } from '../../../src/base/helpers/internalError';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import { noVerdict, violation, type Stage } from '../../stage';
 import { withGaugeChecks } from '../fixed/resources/aftermath';
@@ -6,8 +8,8 @@ import type { LongTest } from '../harness/scenario';
 import type { Situation } from '../harness/situation';
 import { findLeaks, generalScope, wholeScope, type LeakScope } from './builtIn';
 import { leakCheck, resultsOf, type LeakOutcome } from './outcome';
-import type { Script } from './scripts';
-import { leftWhileCompacted, unreadStreams } from './watchScripts';
+import type { Script } from './trips/script';
+import { leftWhileCompacted, unreadStreams } from './trips/streams';
 
 export const clusterOptions: TargetOptions = {
   profiling: true,
@@ -20,7 +22,7 @@ export const clusterOptions: TargetOptions = {
 
 /** A member can rejoin only if it takes etcd's flags, which also shorten its log. */
 function run(stage: Stage, scope: LeakScope): Promise<LeakOutcome> {
-  return findLeaks(stage, scope, stage.cluster.capabilities.has('rejoin'));
+  return findLeaks(stage, scope, { hasShortLog: stage.cluster.capabilities.has('rejoin') });
 }
 
 export const leakTest: LongTest = {
@@ -36,9 +38,26 @@ export const leakTest: LongTest = {
   },
 };
 
+/** The crash is the finding then, and the error only says where the check has stopped. */
+function afterCrash({ crashes }: Stage, error: Error): LeakOutcome {
+  if (crashes.length === 0 || isInternalError(error)) throw error;
+  return {
+    findings: [],
+    counts: {},
+    limits: '',
+    doubt: `the leak check did not finish: ${error.message}`,
+  };
+}
+
 /** Users' known.yaml may have the name of a situation as the signature of its finding. */
 function situationOf(name: string, scope: LeakScope): Situation {
-  const names = scope.isBroad ? { formerSignature: name } : { signature: name };
+  const namesOf = ({ signature, leak }: Finding, i: number): Partial<Finding> =>
+    scope.breadth === 'all' || i > 0
+      ? { ...(scope.breadth === 'all' && { formerSignature: name }) }
+      : {
+          signature: name,
+          leak: { ...leak!, otherSignatures: [signature, ...leak!.otherSignatures] },
+        };
   return {
     ...leakTest,
     name,
@@ -48,19 +67,26 @@ function situationOf(name: string, scope: LeakScope): Situation {
     trigger: 'client',
     replaysFailures: true,
     run: async (stage) => {
-      const { findings, counts, limits, doubt } = await run(stage, scope);
-      if (stage.crashes.length > 0) return noVerdict('a member crashed');
-      if (findings[0] === undefined)
+      const { findings, counts, limits, doubt } = await run(stage, scope).catch((error: Error) =>
+        afterCrash(stage, error),
+      );
+      const hasCrashed = stage.crashes.length > 0;
+      if (findings.length === 0 && !hasCrashed)
         return doubt ? noVerdict(doubt) : { verdict: 'ok', counts, limits };
-      const named = findings.map((one) => ({ ...one, finding: { ...one.finding, ...names } }));
-      return { ...violation(findings[0].finding.title, 'no growth'), findings: named, doubt };
+      // A crash that is accepted must hide neither the leaks before it, nor the work that is left.
+      const named = findings.map((one, i) => ({
+        ...one,
+        finding: { ...one.finding, ...namesOf(one.finding, i) },
+      }));
+      const actual = findings[0]?.finding.title ?? 'a member crashed';
+      return { ...violation(actual, 'no growth'), findings: named, omitsCrashes: true, doubt };
     },
   };
 }
 
 /** etcd's gauges also show a watch that was freed twice, which no heap does. */
 function watchSituation(script: Script, promise: string): Situation {
-  const situation = situationOf(script.id, { scripts: [script], isBroad: false, leaksMax: 1 });
+  const situation = situationOf(script.id, { scripts: [script], breadth: 'scripts', proofsMax: 1 });
   const alone = { ...clusterOptions, memberCount: 1 };
   const title = 'The gauges of a member did not return to normal after clients left their watches';
   return withGaugeChecks({ ...situation, promise, clusterOptions: alone, seconds: 8 }, 0, {

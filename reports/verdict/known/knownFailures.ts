@@ -69,8 +69,9 @@ export function ownNames(finding: Finding): readonly string[] {
 export function formerNamesOf({
   formerSignature,
   crash,
+  leak,
 }: Partial<Finding> = {}): readonly string[] {
-  return [formerSignature ?? [], crash?.formerSignatures ?? []].flat();
+  return [formerSignature ?? [], crash?.formerSignatures ?? [], leak?.otherSignatures ?? []].flat();
 }
 
 /** Which operation the model blames for a torn transaction depends on timing. */

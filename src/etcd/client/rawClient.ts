@@ -19,6 +19,8 @@ import type { WireCall } from './wireTap';
 
 export interface RawCall extends WireCall {
   readonly ended: Promise<unknown>;
+  /** Resolves at the first part of a response, or at the end. */
+  responded(): Promise<unknown>;
   hasEnded: boolean;
   /** Abandons the call, which keeps what it has received and gets no error. */
   cancel(): void;
@@ -35,8 +37,10 @@ export interface RawStream extends RawCall {
 
 export interface RawOptions {
   readonly timeoutMs: number;
+  /** The timeout that the store is told. Default: it is told none. */
+  readonly deadlineMs?: number | undefined;
   readonly token?: string | undefined;
-  readonly viaGateway?: boolean;
+  readonly viaGateway?: boolean | undefined;
 }
 
 /** A message of the gateway. A stream wraps its responses and its error. */
@@ -72,9 +76,14 @@ export class RawClient implements Disposable {
     return callOf(name, (...own) => this.stream(...own, options));
   }
 
+  /** Closes the connections to the gateway. The next call opens a new one. */
+  closeHttp(): void {
+    this.agent?.destroy();
+  }
+
   [Symbol.dispose](): void {
     this.session?.destroy();
-    this.agent?.destroy();
+    this.closeHttp();
   }
 
   private connected(): ClientHttp2Session {
@@ -85,8 +94,13 @@ export class RawClient implements Disposable {
     return this.session.on('error', () => undefined);
   }
 
-  private stream(call: WireCall, rpc: Rpc, { token, timeoutMs }: RawOptions) {
-    const headers = { 'content-type': 'application/grpc', te: 'trailers', token };
+  private stream(call: WireCall, rpc: Rpc, { token, timeoutMs, deadlineMs }: RawOptions) {
+    const headers = {
+      'content-type': 'application/grpc',
+      te: 'trailers',
+      token,
+      ...headersOf(deadlineMs),
+    };
     const stream = this.connected().request({ ':method': 'POST', ':path': rpc.path, ...headers });
     let resolve: (() => void) | undefined;
     const ended = new Promise<void>((own) => (resolve = own));
@@ -127,6 +141,7 @@ export class RawClient implements Disposable {
     };
     return {
       ended,
+      responded: () => until(() => call.messages.length > 0 || unread.length > 0),
       until,
       send: (request: string) => void stream[write](frameOf(rpc, request)),
       pause: () => void stream.pause(),
@@ -134,16 +149,27 @@ export class RawClient implements Disposable {
     };
   }
 
-  private post(call: WireCall, rpc: Rpc, body: string, { token, timeoutMs }: RawOptions) {
+  private post(
+    call: WireCall,
+    rpc: Rpc,
+    body: string,
+    { token, timeoutMs, deadlineMs }: RawOptions,
+  ) {
     const { url, tls } = this;
     const stop = new AbortController();
-    const headers = token === undefined ? {} : { authorization: token };
+    const headers = {
+      ...(token !== undefined && { authorization: token }),
+      ...headersOf(deadlineMs),
+    };
+    let onResponse!: () => void;
+    const hasText = new Promise<void>((resolve) => (onResponse = resolve));
     const read = (texts: readonly string[]): void => {
       call.messages = [];
       for (const text of texts.filter(Boolean)) readInto(call, rpc, text);
     };
     const isUnary = rpc.methodKind === 'unary';
     const onText = (text: string, status: number): void => {
+      onResponse();
       call.http = { status, text };
       read(isUnary ? [] : text.split('\n').slice(0, -1));
     };
@@ -158,11 +184,15 @@ export class RawClient implements Disposable {
         if (!stop.signal.aborted) call.error = failure(code, error.message, true);
       },
     );
-    return { ended, cancel: () => stop.abort() };
+    return { ended, responded: () => Promise.race([ended, hasText]), cancel: () => stop.abort() };
   }
 }
 
-function callOf<Transport extends Pick<RawCall, 'ended' | 'cancel'>>(
+function headersOf(deadlineMs: number | undefined): Readonly<Record<string, string>> {
+  return deadlineMs === undefined ? {} : { 'grpc-timeout': `${deadlineMs}m` };
+}
+
+function callOf<Transport extends Pick<RawCall, 'ended' | 'responded' | 'cancel'>>(
   name: string,
   begin: (call: WireCall, rpc: Rpc) => Transport,
 ): RawCall & Transport {

@@ -1,5 +1,7 @@
 /** A stub store that accepts all faults but gives no useful response, so nothing may pass on it. */
+import { allRpcs } from '../../../../src/api/schema';
 import type { EtcdClient } from '../../../../src/etcd/client';
+import type { RawClient, RawStream } from '../../../../src/etcd/client/rawClient';
 import { stubStatus } from '../../../stage/testing';
 import { capabilities, type Cluster, type RunningCluster } from '../../../cluster/targets/target';
 
@@ -61,6 +63,23 @@ export function silentClient(responseModeOf: (request: number) => ResponseMode):
     return name === 'watch' || name === 'keepAliveStream' ? () => stream : respond;
   };
   return new Proxy({}, { get }) as EtcdClient;
+}
+
+/** Like `silentClient`, for the leak check. A stream gets one response, and stays open. */
+export function silentRawClient(responseModeOf: (request: number) => ResponseMode): RawClient {
+  let requests = 0;
+  const start = (rpc: string): RawStream => {
+    const response = responses[responseModeOf(requests++)];
+    const nothing = (): undefined => undefined;
+    const ended = new Promise((done) => setTimeout(done, RESPONSE_MS));
+    const ofStream = { send: nothing, pause: nothing, cancel: nothing, until: () => ended };
+    const messages =
+      response.type === 'ok' ? [allRpcs.get(rpc)!.responseDeserialize(Buffer.of())] : [];
+    const error = response.type === 'ok' ? undefined : response;
+    return { rpc, messages, error, ended, responded: () => ended, hasEnded: true, ...ofStream };
+  };
+  const own = { start, open: start, closeHttp: () => undefined, [Symbol.dispose]: () => undefined };
+  return own as unknown as RawClient;
 }
 
 const names = ['m1', 'm2', 'm3'];

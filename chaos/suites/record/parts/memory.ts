@@ -36,7 +36,7 @@ async function recordMemory(recording: Recording, context: PartContext): Promise
   await using stage = await Stage.open(target, { name: memoryPart.name, seed: '', signal });
   const { cluster } = stage;
   const meter = await meterOf('member', () => cluster.members()[0]!, cluster.access.tls);
-  if ((await meter()).measure !== 'live heap')
+  if ((await meter()).amounts.bytes === undefined)
     throw new Unsupported('the store has no heap profile');
   const adapt: LeakScope['adapt'] = (trip, [member]) => {
     const { id: subject, what: form, proofCount } = trip;
@@ -56,10 +56,17 @@ async function recordMemory(recording: Recording, context: PartContext): Promise
     const own = { ...trip, count: counts[isRare ? 'rare' : 'usual'], repeat, isProven };
     return isNeeded && !proofCount ? [own] : [];
   };
-  const scope = { ...generalScope, isBroad: false, hasCalls: true, adapt };
+  const scope = { ...generalScope, breadth: 'calls', adapt } as const;
   try {
-    const { findings, doubt } = await findLeaks(stage, scope, true);
-    for (const one of findings) recording.incidents.push({ ...one, subject: one.tripId });
+    const { findings, doubt } = await findLeaks(stage, scope, { hasShortLog: true });
+    // Two builds may name their functions differently, so a record knows a leak by its requests.
+    for (const { finding, lines, tripIds } of findings)
+      for (const subject of tripIds)
+        recording.incidents.push({
+          finding: { ...finding, signature: `leak:${subject}` },
+          lines,
+          subject,
+        });
     if (doubt !== undefined) throw new Undecided(doubt);
   } finally {
     recording.addCrashOf(cluster, 'repeat the round trips of the leak check');

@@ -10,9 +10,9 @@ import * as v8 from 'node:v8';
 
 /** V8 records the stack of one allocation in this many bytes. */
 const SAMPLING_BYTES = 16_384;
-const FRAMES_MAX = 8;
+const FRAMES_MAX = 12;
 /** The bundler puts such a comment above the code of each source file. */
-const SOURCE_COMMENT = /^\/\/ (src\/\S+\.ts)$/;
+const SOURCE_COMMENT = /^\/\/ (src\/\S+\.ts|\S*node_modules\/\S+)$/;
 /** The entries of maps and sets count too, since strings and numbers are not objects to V8. */
 const COUNT_FUNCTION = `function () {
   const { isMap, isSet } = process.getBuiltinModule('node:util').types;
@@ -36,6 +36,7 @@ export class HeapProfile {
     const objects = await this.countObjects();
     const code = v8.getHeapCodeStatistics();
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = v8.getHeapStatistics();
+    const heldBytes = v8.getHeapStatistics().total_physical_size + bufferBytes;
     const codeBytes = code.code_and_metadata_size + code.bytecode_and_metadata_size;
     const { profile } = await this.session.post('HeapProfiler.getSamplingProfile');
     return [
@@ -43,6 +44,7 @@ export class HeapProfile {
       'heap profile: 0: 0 [0: 0] @ heap/2',
       ...profile.head.children.flatMap((node) => this.recordsOf(node, [])),
       `# HeapAlloc = ${heapBytes - codeBytes + bufferBytes}`,
+      `# Sys = ${heldBytes}`,
       `# HeapObjects = ${objects}\n`,
     ].join('\n');
   }

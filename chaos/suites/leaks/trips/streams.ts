@@ -1,16 +1,16 @@
 /** The round trips of watches, and of streams that stay open. */
-import type { WatchResponse } from '../../../src/api';
-import type { RawStream } from '../../../src/etcd/client/rawClient';
-import { inParallel, Unsupported } from '../../stage';
-import { withTimeout } from '../../time/wait';
-import type { Json } from '../record/calls/forms';
-import { base64 } from '../record/calls/samples';
-import { CONCURRENCY } from './clusterSampler';
-import { newId, newKey, Port } from './port';
-import { batched, counts, createAndDelete, times, type Script } from './scripts';
-import { PROOF_COUNT } from './search';
+import type { WatchResponse } from '../../../../src/api';
+import type { RawStream } from '../../../../src/etcd/client/rawClient';
+import { inParallel, Unsupported } from '../../../stage';
+import { withTimeout } from '../../../time/wait';
+import type { Json } from '../../record/calls/forms';
+import { base64 } from '../../record/calls/samples';
+import { CONCURRENCY } from '../clusterSampler';
+import { PROOF_COUNT } from '../roundTrip';
+import { newId, newKey, times, type Port } from './port';
+import { batched, counts, isOfGrpc, type Script } from './script';
+import { createAndDelete } from './sequences';
 
-const ways = ['follower', 'proxy'] as const;
 const watchOptions = { prev_kv: true, progress_notify: true, fragment: true };
 /** A store that sends no response to a watch for this long lacks that part of the API. */
 const RESPONSE_LIMIT_MS = 15_000;
@@ -68,8 +68,9 @@ function compacted(): Json {
 
 async function cancelAfterEvents(port: Port, size: number): Promise<void> {
   const [stream, key] = [await port.lastingStream('canceled', 'Watch'), newKey()];
-  const ranges = times(size / 2, () => ({ key, range_end: newKey() }));
-  const ids = await create(stream, [...ranges, ...times(size / 2, () => ({ key: newKey() }))]);
+  const ranges = times(Math.floor(size / 2), () => ({ key, range_end: newKey() }));
+  const keys = times(size - ranges.length, () => ({ key: newKey() }));
+  const ids = await create(stream, [...ranges, ...keys]);
   await createAndDelete(port, key);
   cancel(stream, ids);
   await untilCanceled(stream, size);
@@ -83,9 +84,10 @@ async function watchCompacted(port: Port, size: number): Promise<void> {
 
 /** The watch is never canceled, since that would free what its events have left. */
 async function sendEvents(port: Port, count: number): Promise<void> {
-  const range = { key: base64('w/'), range_end: base64('w0'), prev_kv: false };
+  const folder = `w${port.id}`;
+  const range = { key: base64(`${folder}/`), range_end: base64(`${folder}0`), prev_kv: false };
   const stream = await port.lastingStream('events', 'Watch', (own) => create(own, [range]));
-  await inParallel(count, CONCURRENCY, () => createAndDelete(port, base64(`w/${newId()}`)));
+  await inParallel(count, CONCURRENCY, () => createAndDelete(port, base64(`${folder}/${newId()}`)));
   stream.messages = [];
 }
 
@@ -108,11 +110,11 @@ function stalled(rpc: string, key: string, request: Json): Script {
   const what = `event that the client of its ${rpc} stream does not read`;
   // It runs alone, because the undoing of another round trip would delete its key.
   const alone = { ...counts.rare, proofCount: PROOF_COUNT };
-  return { id: `stalled-${rpc}`, what, ways: ['follower'], ...alone, repeat };
+  return { id: `stalled-${rpc}`, what, canTake: isOfGrpc, takesOneWay: true, ...alone, repeat };
 }
 
 async function leaveUnread(port: Port, size: number): Promise<void> {
-  using own = new Port(port.stage, port.url);
+  using own = port.reconnected();
   const key = newKey();
   const streams = times(size, () => own.open('Watch'));
   const requests = times(WATCHES_PER_STREAM, () => ({ key }));
@@ -125,8 +127,8 @@ async function leaveUnread(port: Port, size: number): Promise<void> {
   await port.stage.sleep(100);
 }
 
-async function leaveCompacted({ stage, url }: Port, size: number): Promise<void> {
-  using own = new Port(stage, url);
+async function leaveCompacted(port: Port, size: number): Promise<void> {
+  using own = port.reconnected();
   await inParallel(size, size, async (i) => {
     const stream = own.open('Watch');
     await create(stream, times(4, compacted));
@@ -135,26 +137,26 @@ async function leaveCompacted({ stage, url }: Port, size: number): Promise<void>
   });
 }
 
-export const watchScripts: readonly Script[] = [
+export const streamScripts: readonly Script[] = [
   {
     id: 'canceled-watch',
     what: 'watch that is created and canceled on a stream that stays open',
     ...counts.usual,
-    ways,
+    canTake: isOfGrpc,
     repeat: batched(cancelAfterEvents, 100),
   },
   {
     id: 'event',
     what: 'key whose creation and deletion are sent to a watch',
     ...counts.rare,
-    ways,
+    canTake: isOfGrpc,
     repeat: sendEvents,
   },
   {
     id: 'compacted-watch',
     what: 'watch that is canceled as compacted, while its stream stays open',
     ...counts.usual,
-    ways,
+    canTake: isOfGrpc,
     repeat: batched(watchCompacted, WATCHES_AT_ONCE),
   },
   stalled('Watch', base64('s'), { create_request: { key: base64('s') } }),
@@ -165,7 +167,8 @@ export const unreadStreams: Script = {
   id: 'abandoned-watch-streams',
   what: 'watch stream that is abandoned with unread responses',
   ...counts.slow,
-  ways: ['leader'],
+  canTake: isOfGrpc,
+  takesOneWay: true,
   repeat: leaveUnread,
 };
 
@@ -173,6 +176,7 @@ export const leftWhileCompacted: Script = {
   id: 'late-watches-that-are-left',
   what: 'stream that is closed while its watches are being canceled as compacted',
   ...counts.rare,
-  ways: ['leader'],
+  canTake: isOfGrpc,
+  takesOneWay: true,
   repeat: batched(leaveCompacted, 100),
 };

@@ -1,0 +1,107 @@
+/** Joins the sightings that have one cause, so that each bug is one finding. */
+import { leakIssues, signaturesOf } from '../../../reports/defects/leakIssues';
+import { partition, sum } from '../../../src/base/helpers/lists';
+import type { Amounts } from './meters';
+import { identifying, isAtProxy, type Allocation, type Sighting } from './sightings';
+
+export interface Leak {
+  /** The first of them has had a whole proof. */
+  readonly sightings: readonly Sighting[];
+  /** The signatures that its requests gave a leak before leaks were named by their allocations. */
+  readonly requestSignatures: readonly string[];
+  /** Whether it has shown in further round trips. */
+  readonly isWidespread: boolean;
+}
+
+export function signatureOf(name: string, sighting: Sighting): string {
+  return `leak:${name}${isAtProxy(sighting) ? '@proxy' : ''}`;
+}
+
+export function leaksOf(
+  all: readonly Sighting[],
+  widespread: ReadonlySet<Sighting> = new Set(),
+): readonly Leak[] {
+  return joined(all).flatMap((sightings) => {
+    const isWidespread = sightings.some((one) => widespread.has(one));
+    const requestSignatures = requestSignaturesOf(sightings);
+    return apartFromListed({ sightings, requestSignatures, isWidespread });
+  });
+}
+
+function requestSignaturesOf(sightings: readonly Sighting[]): readonly string[] {
+  return [...new Set(sightings.map((one) => signatureOf(one.trip.id, one)))];
+}
+
+/** Without a profile, only its call can identify a leak. */
+function marksOf(sighting: Sighting): readonly string[] {
+  const names = identifying(sighting.allocations).map(({ name }) => name);
+  return (names.length > 0 ? names : [sighting.trip.id]).map((name) => signatureOf(name, sighting));
+}
+
+function joined(all: readonly Sighting[]): readonly (readonly Sighting[])[] {
+  let groups: (readonly Sighting[])[] = [];
+  for (const sighting of all) {
+    const own = marksOf(sighting);
+    const [alike, others] = partition(groups, (group) =>
+      group.flatMap(marksOf).some((mark) => own.includes(mark)),
+    );
+    groups = [...others, [...alike.flat(), sighting]];
+  }
+  const placeOf = (sighting: Sighting): number => all.indexOf(sighting);
+  return groups
+    .map((group) => group.toSorted((a, b) => placeOf(a) - placeOf(b)))
+    .sort((a, b) => placeOf(a[0]!) - placeOf(b[0]!));
+}
+
+/**
+ * One bug keeps objects from several sites, so no profile can tell two bugs of one request apart.
+ * The list of etcd's defects can, since it says where each of them allocates.
+ */
+function apartFromListed(leak: Leak): readonly Leak[] {
+  const { sightings, requestSignatures } = leak;
+  const names = sightings.flatMap(({ allocations }) => identifying(allocations)).map(nameOf);
+  const pattern = leakIssues.find(
+    (issue) =>
+      signaturesOf(issue).some((one) => requestSignatures.includes(one)) &&
+      names.some((name) => issue.allocations?.test(name)),
+  )?.allocations;
+  if (pattern === undefined) return [leak];
+  const parts = sightings.map((one) => split(one, pattern));
+  const listed = parts.flatMap(({ known }) => known ?? []);
+  const taken = requestSignaturesOf(listed);
+  const others = joined(parts.flatMap(({ rest }) => rest ?? [])).map((own) => {
+    const free = requestSignaturesOf(own).filter((signature) => !taken.includes(signature));
+    return { sightings: own, requestSignatures: free, isWidespread: leak.isWidespread };
+  });
+  return [{ sightings: listed, requestSignatures: taken, isWidespread: false }, ...others];
+}
+
+function split(whole: Sighting, pattern: RegExp): { known?: Sighting; rest?: Sighting } {
+  const { files = 0, anonymous = 0, ...inHeap } = whole.amounts;
+  if (!whole.allocations.some(({ name }) => pattern.test(name))) return { rest: whole };
+  const [others, own] = partition(whole.allocations, (one) => one.isOwn && !pattern.test(one.name));
+  if (others.length === 0 && !files && !anonymous) return { known: whole };
+  const totalOf = (quantity: keyof Amounts): number =>
+    sum(others.filter((one) => one.quantity === quantity).map(({ amount }) => amount));
+  const [bytes, goroutines] = [totalOf('bytes'), totalOf('goroutines')];
+  const left = {
+    bytes: (inHeap.bytes ?? 0) - bytes,
+    goroutines: Math.round((inHeap.goroutines ?? 0) - goroutines),
+  };
+  return {
+    known: { ...whole, allocations: own, amounts: positive(left) },
+    rest: {
+      ...whole,
+      allocations: others,
+      amounts: positive({ bytes, goroutines, files, anonymous }),
+    },
+  };
+}
+
+function positive(amounts: Amounts): Amounts {
+  return Object.fromEntries(Object.entries(amounts).filter(([, amount]) => amount > 0));
+}
+
+function nameOf({ name }: Allocation): string {
+  return name;
+}
