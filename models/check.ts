@@ -30,6 +30,8 @@ export function rankOf(category: Category): number {
 export interface FindingKind {
   /** A stable name. Failures of one kind on one store are reported as one finding. */
   readonly kind: string;
+  /** Set if the kind has several causes, which known.yaml must accept one by one. */
+  readonly cause?: string;
   /** Headline of the finding in reports. It must be true of every failure of this kind. */
   readonly failureTitle: string;
   readonly category: Category;
@@ -140,12 +142,18 @@ export interface Explanation {
   readonly remedyUrl: string;
 }
 
-/** What a process keeps for each repetition of a round trip, and where it has allocated that. */
+/**
+ * A leak has the `bytes`, `objects`, `anonymous` bytes, `goroutines` and `files` of one repetition.
+ * Unbounded memory has the `bytesPerWrittenByte`.
+ */
+export type Size = Readonly<Record<string, number>>;
+
+/** Where a process has allocated what it keeps, and for which requests. */
 export interface LeakDetails {
-  /** By quantity: `bytes`, `objects`, `anonymous`, `goroutines` and `files`. */
-  readonly size: Readonly<Record<string, number>>;
   /** The functions that allocate it, the largest first. It is empty without a profile. */
   readonly allocations: readonly string[];
+  /** Those of them that are large enough to show in every run. */
+  readonly mainAllocations: readonly string[];
   /** The requests that cause it. Each completes "for each". */
   readonly requests: readonly string[];
   /** The signatures that its requests give it, and those that another run might. */
@@ -161,12 +169,16 @@ export interface FindingDetails {
   readonly neededFaults?: readonly string[];
   /** Set if the shrinking of its plan was cut short, which a replay continues. */
   readonly isUnfinished?: true;
+  /** Set if a night had no time to compare it with the known defects. */
+  readonly isPossiblyNew?: true;
   /** Quantities by name, such as `lost` for the number of lost writes. */
   readonly counts?: Readonly<Record<string, number>>;
   readonly expected?: string;
   readonly actual?: string;
   readonly crash?: Crash;
   readonly leak?: LeakDetails;
+  /** The measured amount of a leak or of memory. An entry of known.yaml accepts twice as much. */
+  readonly size?: Size;
   readonly explanation?: Explanation;
   /** Stable tags, such as request options, that tell apart defects found by the same check. */
   readonly traits?: readonly string[];
@@ -220,11 +232,31 @@ export function isApiDeviation({ category }: Pick<Finding, 'category'>): boolean
   return category === 'api';
 }
 
+/** Returns one cause of a kind. Unless it is as severe, it should have a category of its own. */
+export function causeOfKind(
+  base: FindingKind,
+  cause: string,
+  own: Partial<Pick<FindingKind, 'failureTitle' | 'category'>> = {},
+): FindingKind {
+  const { kind, failureTitle, category, effect } = base;
+  // The effect of a kind is that of its worst cause.
+  const hasEffect = effect !== undefined && own.category === undefined;
+  return { kind, cause, failureTitle, category, ...(hasEffect && { effect }), ...own };
+}
+
 /** Builds a finding from its kind and details. A check can be passed as the kind. */
 export function findingOf(
-  { kind, failureTitle, category, effect }: FindingKind,
+  { kind, cause, failureTitle, category, effect }: FindingKind,
   details: FindingDetails & Partial<Pick<Finding, 'signature' | 'title'>>,
 ): Finding {
-  const base = { kind, signature: kind, title: failureTitle, category };
+  const names = cause
+    ? { signature: `${kind}:${cause}`, formerSignature: kind }
+    : { signature: kind };
+  const base = {
+    kind,
+    ...(details.signature === undefined ? names : { signature: kind }),
+    title: failureTitle,
+    category,
+  };
   return { ...base, ...(effect !== undefined && { effect }), ...details };
 }

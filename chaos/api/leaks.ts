@@ -62,5 +62,5 @@ export async function checkLeaks(
   using sampler = await ClusterSampler.open(stage, measures);
   // The user's client may be connected to any member.
   await sampler.addOtherMembers();
-  return await outcomeOf(sampler, [{ id: what, what, count, repeat }], 1);
+  return await outcomeOf(sampler, [{ id: what, what, count, repeat }], { proofsMax: 1 });
 }

@@ -9,6 +9,7 @@ import {
   type RunReport,
   type TargetReport,
 } from '../../reports';
+import { checkNameOf } from '../../reports/result/checkNames';
 import { foldRuns, type NamedRun } from '../../reports/verdict/foldRuns';
 import type { ChaosResult } from '../stage/options';
 
@@ -45,15 +46,19 @@ export function relocated<Result extends PropertyResult>(result: Result, folder:
 
 /** With several runs, prefixes each check with its run's name, unless all runs share the check. */
 function labelled({ name, properties }: ChaosResult, isOnly: boolean): readonly PropertyResult[] {
-  const sharedIds = new Set(properties.flatMap(({ id, promise }) => (promise === id ? id : [])));
+  const shared = properties.flatMap(({ id, promise }) => (promise === id ? id : []));
+  const sharedIds = new Set(
+    properties.flatMap(({ id, promise = '' }) => (shared.includes(promise) ? id : [])),
+  );
   const idOf = (id: string): string => (sharedIds.has(id) ? id : `${name}/${id}`);
   return properties.map((property) => {
     const { id, title, verdict, reason, symptomOf } = property;
-    if (isOnly) return { ...property, promise: idOf(id) };
+    const promise = idOf(checkNameOf(property));
+    if (isOnly) return { ...property, promise };
     return {
       ...property,
       id: idOf(id),
-      promise: idOf(id),
+      promise,
       ...(!sharedIds.has(id) && { title: `${name}: ${title}`, plainTitle: title }),
       ...(sharedIds.has(id) && verdict === 'fail' && { reason: `${name}: ${reason}` }),
       ...(symptomOf !== undefined && { symptomOf: idOf(symptomOf) }),

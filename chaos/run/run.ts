@@ -5,13 +5,19 @@ import type { KnownFailure, RunReport, TargetReport } from '../../reports';
 import type { Replay } from '../../reports/result/changes';
 import { checkIdOf } from '../../reports/result/checkNames';
 import { listedDefectOf, savedPlansOf } from '../../reports/defects/listedDefects';
-import { isCurrent, matchesIn, type Match } from '../../reports/verdict/known/knownFailures';
+import {
+  isCurrent,
+  isFitting,
+  matchesIn,
+  type Match,
+} from '../../reports/verdict/known/knownFailures';
 import { today } from '../../reports/verdict/known/knownLines';
 import { hasVerdict } from '../../reports/result/runReport';
 import { openComparison, type Baseline, type MarkAccepted } from './baseline/comparison';
 import { announcer } from '../time/schedule/announcer';
 import { startClock } from '../time/budget';
 import { collect } from './collect';
+import { withMeasuredTriggers } from './triggers';
 import { situationsTest } from './kinds/situations';
 import type { Suite } from './select';
 import { runTests, silence, type SessionOptions, type Tested } from './test';
@@ -45,7 +51,8 @@ export async function run(suite: Suite, options: RunOptions): Promise<RunReport>
   progress.update('writing the report');
   const all = [...tested, ...fixes];
   const report = { ...withReplays(collect(suite, all, session), seen.replays), command };
-  return (await comparison?.finish(report, all)) ?? report;
+  const compared = (await comparison?.finish(report, all)) ?? report;
+  return withMeasuredTriggers(compared, { ...session, deadlineSeconds: timeLeft() });
 }
 
 /** Returns the session of the target, and what its tests say beside their outcomes. */
@@ -55,8 +62,7 @@ function observed(options: RunOptions) {
   const markAccepted: MarkAccepted = (properties, replays = []) => {
     const target = seen.store ?? { name: options.build.choice.kind, how: '', memberCount: 0 };
     const matches = matchesIn({ properties, replays, target, notes: [] }, known ?? []);
-    const applies = ({ entry, isRefuted }: Match): boolean =>
-      !isRefuted && isCurrent(entry, today());
+    const applies = (match: Match): boolean => isFitting(match) && isCurrent(match.entry, today());
     return properties.map((one) => ({ ...one, isAccepted: matches.get(one)!.some(applies) }));
   };
   const announce = announcer(progress.line);

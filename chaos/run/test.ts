@@ -152,7 +152,7 @@ export function tested(test: Test, outcome: Outcome): Tested {
   const { runs = [], again = () => test } = outcome;
   const checks = requireEvidence(outcome.checks ?? []);
   const ofRuns = runs.flatMap(({ name, properties }) =>
-    properties.map((one) => ({ ...one, promise: `${name}/${one.id}` })),
+    properties.map((one) => ({ ...one, promise: `${name}/${one.promise ?? one.id}` })),
   );
   const results = [...checks, ...ofRuns].map((one) => ({ ...one, test: again(one) }));
   return { ...outcome, name: test.name, checks, results };

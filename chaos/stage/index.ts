@@ -18,6 +18,7 @@ export {
   pass,
   suspiciousVerdict,
   unconfirmedVerdict,
+  allOf,
   violation,
   withoutProof,
 } from './verdict';

@@ -12,6 +12,8 @@ export interface FailDetails {
   readonly proof?: readonly Operation[];
   /** The kind of defect that this failure proves, if it differs from the test's default kind. */
   readonly kind?: FindingKind;
+  /** Gives a milder failure a signature of its own, so that its entry accepts no worse one. */
+  readonly cause?: string | undefined;
   /** Headline for this failure, if it should be more exact than the default. */
   readonly title?: string;
   /** Whether the failure has nothing to do with this test, so that all tests share a finding. */
@@ -33,7 +35,7 @@ export interface FailVerdict extends FailDetails {
   readonly findings?: readonly ProvenFinding[];
   /** Set if `findings` lacks the crashes, which the runner must then add. Default false. */
   readonly omitsCrashes?: boolean;
-  /** Independent failures of the same run, each of another `kind`. Default none. */
+  /** Independent failures of the same run, each of another `kind` or `cause`. Default none. */
   readonly others?: readonly FailVerdict[];
   /** Why the test has no verdict even if all its findings are accepted. */
   readonly doubt?: string | undefined;
@@ -86,6 +88,12 @@ export function violation(
   details: FailDetails = {},
 ): FailVerdict {
   return { verdict: 'fail', actual, expected, ...details };
+}
+
+/** Joins independent failures, so that accepting one hides no other. The worst must be first. */
+export function allOf(failures: readonly (FailVerdict | undefined)[]): FailVerdict | undefined {
+  const [first, ...others] = failures.filter((failure) => failure !== undefined);
+  return first && { ...first, others };
 }
 
 /** Returns an inconclusive verdict: the run did not get far enough, as on a busy machine. */

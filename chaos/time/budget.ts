@@ -50,6 +50,8 @@ export const ROW_TRIALS_MS_MAX = 30_000;
 export const FOLLOW_UP_RUNS = 3;
 /** A hang must outlast its limit three times before it counts, which takes about this long. */
 export const HANG_CONFIRMATION_MS = 120_000;
+/** A search may compare its failures with the accepted ones for this long, however short it was. */
+export const COMPARISON_MS_MIN = 180_000;
 /** A timed scenario may need this long for its minimum of work. */
 export const TIMED_SECONDS_MIN = 60;
 

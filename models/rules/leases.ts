@@ -22,6 +22,7 @@ import {
   type LeaseTimeToLiveOutput,
   type Operation,
 } from '../../src/history';
+import { causeOfKind } from '../check';
 import { isSerializable } from '../etcd/etcdReplica';
 import { hasLease } from '../etcd/etcdStore';
 import { CLOCK_DRIFT, leaseIdOf } from '../etcd/lease';
@@ -33,6 +34,7 @@ import {
   opName,
   precedes,
   ruleResult,
+  withCause,
   type RuleResult,
   type Violation,
 } from './rule';
@@ -84,6 +86,20 @@ const attached = defineRule({
   failureTitle: 'A key did not have the lease that it was put with',
   needs: 'leaseGrant',
 });
+const causes = {
+  key: causeOfKind(revoked.check, 'key', {
+    failureTitle: 'A key remained after its lease was revoked',
+  }),
+  lease: causeOfKind(revoked.check, 'lease', {
+    failureTitle: 'A lease remained after it was revoked',
+  }),
+  hidden: causeOfKind(attached.check, 'none', {
+    failureTitle: 'A key that was put with a lease showed none',
+  }),
+  foreign: causeOfKind(attached.check, 'other', {
+    failureTitle: 'A key showed a lease that it was not put with',
+  }),
+};
 const NO_LEASES = 'no lease was granted';
 
 interface Lease {
@@ -128,6 +144,7 @@ function leasesOfPuts(operations: readonly Operation[]): ReadonlyMap<string, Lea
 /** Checks that reads return each key's lease; a store that forgets it cannot expire the key. */
 export function checkAttached(operations: readonly Operation[]): RuleResult {
   const puts = leasesOfPuts(operations);
+  const violations: Violation[] = [];
   let checked = 0;
   for (const operation of operations) {
     for (const { key, mod, create, lease = '0' } of returnedKeys(operation)) {
@@ -142,10 +159,11 @@ export function checkAttached(operations: readonly Operation[]): RuleResult {
       const message =
         `${opName(operation)} shows ${key} with ${shown}, but at revision ${mod} it was put ` +
         `with ${expected}`;
-      return ruleResult(attached, checked, blame(message, put.operation, operation));
+      const kind = lease === '0' ? causes.hidden : causes.foreign;
+      violations.push({ ...blame(message, put.operation, operation), kind });
     }
   }
-  return ruleResult(attached, checked, undefined, 'no key with a lease was read');
+  return ruleResult(attached, checked, violations, 'no key with a lease was read');
 }
 
 export function checkLeases(
@@ -157,11 +175,14 @@ export function checkLeases(
   const sights = sum(leases.map((lease) => lease.sights.length));
   const early = firstResult(leases, (lease) => findEarlyExpiry(lease, options));
   const late = firstResult(leases, (lease) => findLateExpiry(lease, options));
+  const unrevoked = [true, false].map((isOfKeys) =>
+    firstResult(leases, (lease) => seenAfterRevocation(lease, isOfKeys)),
+  );
   // Expiry can be late because elections reset every TTL and leases are revoked one at a time.
   const why = 'etcd sets no limit for lease expiry';
   return [
     ruleResult(alive, renewals, early, NO_LEASES),
-    ruleResult(revoked, sights, firstResult(leases, seenAfterRevocation), NO_LEASES),
+    ruleResult(revoked, sights, unrevoked, NO_LEASES),
     excusedIfLive(options.isInUse === true, ruleResult(expires, sights, late, NO_LEASES), why),
   ];
 }
@@ -258,7 +279,7 @@ function findEarlyExpiry(lease: Lease, options: LeaseRuleOptions): Violation | u
   return undefined;
 }
 
-function seenAfterRevocation(lease: Lease): Violation | undefined {
+function seenAfterRevocation(lease: Lease, isOfKeys: boolean): Violation | undefined {
   const { id, revocations, sights, renewals, maybeRenewals } = lease;
   const [, ...regrants] = [...renewals, ...maybeRenewals].filter(({ f }) => f === 'leaseGrant');
   for (const revocation of revocations) {
@@ -266,7 +287,8 @@ function seenAfterRevocation(lease: Lease): Violation | undefined {
     // A lease id may be granted again, but the old keys must not reappear.
     const later = regrants.filter((grant) => !precedes(grant, revocation));
     const sight = sights.find(
-      ({ operation, put }) =>
+      ({ operation, put, key }) =>
+        (key !== undefined) === isOfKeys &&
         precedes(revocation, operation) &&
         later.every((grant) => precedes(put ?? operation, grant)),
     );
@@ -274,7 +296,10 @@ function seenAfterRevocation(lease: Lease): Violation | undefined {
     const message =
       `lease ${id} was revoked by process ${revocation.process}, but ${opName(sight.operation)}, ` +
       `which began afterwards, shows ${sight.key === undefined ? 'it' : `its key ${sight.key}`}`;
-    return blame(message, sight.put, revocation, sight.operation);
+    return withCause(
+      isOfKeys ? causes.key : causes.lease,
+      blame(message, sight.put, revocation, sight.operation),
+    );
   }
   return undefined;
 }

@@ -89,7 +89,7 @@ describe('a missing header revision (0)', () => {
         replay,
       );
     expect(range(0).violation).toBeUndefined();
-    expect(range(1).violation?.message).toContain('counted 1 key at revision 1');
+    expect(range(1).violation?.message).toContain('returned the key a at revision 1');
   });
 
   it('in a progress notification is not a violation', () => {

@@ -1,6 +1,12 @@
 /** Distinguishes a race at the creation of a watch from other causes of missing previous values. */
 import type { WatchLog } from '../../src/history';
 import { eventsOf } from './watchExpectations';
+import { causeOfKind } from '../check';
+import { findingKinds } from '../findingKinds';
+
+export const missingPrevious = causeOfKind(findingKinds.previous, 'missing', {
+  failureTitle: 'An event lacked its previous value',
+});
 
 export const FIRST_WITHOUT_PREVIOUS = 'only the first events lack prev_kv';
 

@@ -7,12 +7,14 @@
  */
 
 import type { FaultRecord, Operation, TxnInput, TxnOperation } from '../../src/history';
+import { causeOfKind } from '../check';
 import {
   blame,
   defineRule,
   excusedIfLive,
   opName,
   ruleResult,
+  withCause,
   type Rule,
   type RuleResult,
 } from './rule';
@@ -91,6 +93,11 @@ const headerRule = defineRule({
   isSameInAllRuns: true,
 });
 
+const headersOfLeases = causeOfKind(findingKinds.headers, 'leases', {
+  failureTitle: 'The revocation of a lease had no revision in its header',
+  category: 'api',
+});
+
 /** The API leaves the revision unset for a call that does not touch the keys. */
 const WITHOUT_KEYS = /^lease(?!Revoke)/;
 
@@ -101,14 +108,19 @@ export function checkHeaders(
 ): RuleResult {
   const succeeded = operations.filter(({ outcome }) => outcome === 'ok');
   const headerless = succeeded.filter(({ f, rev }) => rev === undefined && !WITHOUT_KEYS.test(f));
-  const first = headerless.find((op) => !isLeaseRequest(op)) ?? headerless[0];
-  const violation =
+  const violationOf = (first: Operation | undefined) =>
     first && blame(`the response to ${opName(first)} has no header, or revision 0 in it`, first);
-  const result = ruleResult(headerRule, succeeded.length, violation, 'no operation succeeded');
+  const ofKeys = violationOf(headerless.find((op) => !isLeaseRequest(op)));
   // Clients need no header in lease responses, and some stores, such as kine, send none.
-  const isHeaderNeeded = first === undefined || !isLeaseRequest(first);
+  const ofLeases = withCause(headersOfLeases, violationOf(headerless.find(isLeaseRequest)));
+  const result = ruleResult(
+    headerRule,
+    succeeded.length,
+    ofKeys ?? ofLeases,
+    'no operation succeeded',
+  );
   const why = 'clients do not use the header revision of lease responses';
-  return excusedIfLive(isInUse && !isHeaderNeeded, result, why);
+  return excusedIfLive(isInUse && ofKeys === undefined, result, why);
 }
 
 function isLeaseRequest({ f, input }: Operation): boolean {

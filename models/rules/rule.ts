@@ -1,13 +1,14 @@
 /** Types and helpers for rules about etcd histories. A rule with nothing to check is `unknown`. */
 
-import { firstResult } from '../../src/base/helpers/lists';
+import { groupBy } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
-import type {
-  RequiredEvidence,
-  Check,
-  CheckDefinition,
-  FindingDetails,
-  FindingKind,
+import {
+  rankOf,
+  type RequiredEvidence,
+  type Check,
+  type CheckDefinition,
+  type FindingDetails,
+  type FindingKind,
 } from '../check';
 
 /** A response of a watch, as the offending step of a violation. */
@@ -35,7 +36,12 @@ export interface Violation extends Pick<
   readonly lines?: readonly string[];
   /** The kind of defect that the violation proves. Default: that of the rule. */
   readonly kind?: FindingKind | undefined;
+  /** The wrong operations of the later violations with the same cause. Default: not known. */
+  readonly alike?: readonly Operation[];
 }
+
+/** What a rule has found: nothing, one violation, or any number of them in their order. */
+export type Violations = Violation | undefined | readonly (Violation | undefined)[];
 
 /** A rule's check, with hints for reports and root cause analysis. */
 export interface Rule {
@@ -94,10 +100,14 @@ export interface RuleResult extends Rule {
   readonly looked: number;
   /** Further named counts of what was checked, for reports. */
   readonly counts?: Readonly<Record<string, number>>;
-  /** For `fail`: the first violation. */
+  /** For `fail`: the first violation of the most severe cause. */
   readonly violation?: Violation;
+  /** The first violation of each other cause. `judge` gives each a result of its own. */
+  readonly others?: readonly Violation[];
   /** For `unknown`: why the rule was inconclusive. */
   readonly reason?: string;
+  /** For the result of a further cause: the id of the rule that has found it. */
+  readonly partOf?: string;
   /** For a `fail` that is a symptom: the id of the failed check that explains it. */
   readonly follows?: string;
 }
@@ -106,30 +116,70 @@ export interface RuleResult extends Rule {
 export function ruleResult(
   rule: Rule,
   looked: number,
-  violation: Violation | undefined,
+  found: Violations,
   emptyReason = '',
 ): RuleResult {
   const base = { ...rule, looked };
-  if (violation !== undefined) return { ...base, verdict: 'fail', violation };
+  const [violation, ...others] = oneOfEachCause(rule, found);
+  if (violation !== undefined)
+    return { ...base, verdict: 'fail', violation, ...(others.length > 0 && { others }) };
   return looked === 0
     ? { ...base, verdict: 'unknown', reason: emptyReason }
     : { ...base, verdict: 'ok' };
 }
 
-/** Checks items in order, and fails with the first violation that `find` returns. */
+/** Returns what is the same in two violations of a rule if one finding can stand for both. */
+export function causeKeyOf(
+  { check }: Pick<Rule, 'check'>,
+  { kind = check, traits = [] }: Pick<Violation, 'kind' | 'traits'>,
+): string {
+  return [kind.kind, kind.cause, ...traits].join();
+}
+
+function oneOfEachCause(rule: Rule, found: Violations): readonly Violation[] {
+  const all = [found].flat().filter((violation) => violation !== undefined);
+  const firsts = [...groupBy(all, (one) => causeKeyOf(rule, one)).values()].map((same) => {
+    const alike = same
+      .slice(1)
+      .flatMap(({ culprit }) => (culprit && 'id' in culprit ? culprit : []));
+    return alike.length > 0 ? { ...same[0]!, alike } : same[0]!;
+  });
+  // Traits name a known defect, so a violation without any comes before its like.
+  const orderOf = ({ kind = rule.check, traits = [] }: Violation): number =>
+    2 * rankOf(kind.category) + Math.sign(traits.length);
+  return firsts.sort((a, b) => orderOf(a) - orderOf(b));
+}
+
+export function violationsOf({ violation, others = [] }: RuleResult): readonly Violation[] {
+  return violation === undefined ? [] : [violation, ...others];
+}
+
+/** Checks all items, so that a mild violation cannot hide a later and worse one. */
 export function checkEach<Item>(
   rule: Rule,
   items: readonly Item[],
   emptyReason: string,
-  find: (item: Item) => Violation | undefined,
+  find: (item: Item) => Violations,
 ): RuleResult {
-  return ruleResult(rule, items.length, firstResult(items, find), emptyReason);
+  return ruleResult(
+    rule,
+    items.length,
+    items.flatMap((item) => find(item) ?? []),
+    emptyReason,
+  );
 }
 
 /** Builds a violation from the operations that prove it. The last one is the wrong one. */
 export function blame(message: string, ...proof: readonly (Operation | undefined)[]): Violation {
   const operations = proof.filter((operation) => operation !== undefined);
   return { message, operations, culprit: operations.at(-1) };
+}
+
+export function withCause(
+  kind: FindingKind,
+  violation: Violation | undefined,
+): Violation | undefined {
+  return violation && { ...violation, kind };
 }
 
 /** Whether one operation had certainly ended before the other one began. */
@@ -157,7 +207,20 @@ export function indeterminate(operation: Operation): Operation {
  * inconclusive there if etcd sets no limit for it or a proxy can explain it, as `why` says.
  */
 export function excusedIfLive(isInUse: boolean, result: RuleResult, why: string): RuleResult {
-  const { violation, ...rest } = result;
+  const { violation, others = [], ...rest } = result;
   if (!isInUse || violation === undefined) return result;
-  return { ...rest, verdict: 'unknown', reason: `${violation.message}; ${why}` };
+  const messages = [violation, ...others].map(({ message }) => message);
+  return { ...rest, verdict: 'unknown', reason: [...messages, why].join('; ') };
+}
+
+/** Returns the result for a further cause of a rule. Its id is numbered from 2. */
+export function furtherResult(check: Check, number: number, violation: Violation): RuleResult {
+  const names = { rule: `${check.id}-${number}`, promise: `${check.title} (${number})` };
+  return { check, ...names, verdict: 'fail', looked: 1, violation };
+}
+
+/** Gives each cause of a failed rule a result of its own. */
+export function byCause({ others = [], ...first }: RuleResult): readonly RuleResult[] {
+  const further = others.map((violation, i) => furtherResult(first.check, i + 2, violation));
+  return [first, ...further.map((one) => ({ ...first, ...one, partOf: first.rule }))];
 }

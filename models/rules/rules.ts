@@ -5,7 +5,7 @@ import { catalogue, ruleNames, type CatalogueEntry, type RuleName } from './cata
 import type { Suspect } from './causes/defect';
 import { ruleInputOf, type RulesOptions, type RuleInput } from './subject';
 import { attributeFailures, type AttributedResults } from './causes/causes';
-import type { RuleResult } from './rule';
+import { byCause, type RuleResult } from './rule';
 
 /**
  * Checks an etcd history against all applicable rules, such as those for watches and leases. It
@@ -37,7 +37,10 @@ export function runRules(
     ...optional.filter((name) => entries[name].applies?.(subject)),
     ...(names ?? []),
   ];
-  const found = selected.map((name) => ({ name, results: entries[name].check(subject) }));
+  const found = selected.map((name) => ({
+    name,
+    results: entries[name].check(subject).flatMap(byCause),
+  }));
   const causes = suspects && attributeFailures(found, subject, suspects);
   const rules = (causes?.attributed ?? found).flatMap(({ name, results }) => {
     const isQuiet = names === undefined && name !== undefined && entries[name].isQuiet;

@@ -15,6 +15,7 @@ import {
   type RangeInput,
   type RangeOutput,
 } from '../../src/history';
+import { causeOfKind, type FindingKind } from '../check';
 import { writerOf } from './durability';
 import { isFiltered, isSorted, selectedKeys } from './rangeOptions';
 import type { Replay, ReplayedValue } from './replay';
@@ -27,6 +28,22 @@ const rule = defineRule({
   title: 'Every read, current or historical, returns exactly what the store held at its revision',
   ...findingKinds.snapshots,
 });
+
+const causes = {
+  count: causeOfKind(findingKinds.snapshots, 'count', {
+    failureTitle: 'A read miscounted the keys of its range',
+    category: 'api',
+  }),
+  versions: causeOfKind(findingKinds.snapshots, 'versions', {
+    failureTitle: 'A read had a wrong version or creation revision',
+    category: 'api',
+  }),
+};
+
+interface Mismatch {
+  readonly kind: FindingKind;
+  readonly why: string;
+}
 
 /** A range of an operation, and the revision that its response must reflect. */
 interface Read {
@@ -47,14 +64,17 @@ export function checkSerializable(
   const reads = operations.flatMap(readsOf);
   // The replay is fastest when it is queried in revision order.
   reads.sort((a, b) => a.revision - b.revision);
-  let first: { readonly read: Read; readonly message: string } | undefined;
+  const firsts = new Map<FindingKind, Mismatch & { readonly read: Read }>();
   for (const read of reads) {
-    const message = mismatchOf(read, replay);
-    if (message && read.operation.call < (first?.read.operation.call ?? Infinity))
-      first = { read, message };
+    for (const mismatch of mismatchesOf(read, replay))
+      if (read.operation.call < (firsts.get(mismatch.kind)?.read.operation.call ?? Infinity))
+        firsts.set(mismatch.kind, { ...mismatch, read });
   }
-  const violation = first && violationOf(first.read, first.message, operations, replay);
-  return ruleResult(rule, reads.length, violation, 'no read carries a revision');
+  const violations = [...firsts.values()].map(({ read, why, kind }) => ({
+    ...violationOf(read, why, operations, replay),
+    ...(kind !== findingKinds.snapshots && { kind }),
+  }));
+  return ruleResult(rule, reads.length, violations, 'no read carries a revision');
 }
 
 /** Builds the violation for a wrong read, with the preceding changes to its keys as evidence. */
@@ -100,47 +120,63 @@ function isSortedOrFiltered(input: RangeInput): boolean {
   return isSorted(input) || isFiltered(input);
 }
 
-function mismatchOf(read: Read, replay: Replay): string | undefined {
+function mismatchesOf(read: Read, replay: Replay): readonly Mismatch[] {
   const { operation, key, input, output, revision } = read;
+  const { snapshots } = findingKinds;
   const { rev } = operation;
-  if (rev !== undefined && rev !== 0 && revision > rev) {
-    return `read the future revision ${revision}, although the store was at ${rev}`;
-  }
+  if (rev !== undefined && rev !== 0 && revision > rev)
+    return [
+      {
+        kind: snapshots,
+        why: `read the future revision ${revision}, although the store was at ${rev}`,
+      },
+    ];
   // The watch history may end before the run does; later reads cannot be checked.
-  if (revision > replay.revision) return undefined;
+  if (revision > replay.revision) return [];
   const { end, limit = 0, keysOnly = false, countOnly = false } = input;
   const stored = replay.range(key, end, revision);
   const { kvs = [], count, more } = output;
   const at = `revision ${revision}`;
-  if (count !== undefined && count !== stored.length) {
-    return `counted ${counted(count, 'key')} at ${at}, but the store had ${stored.length}`;
-  }
-  if (countOnly) return undefined;
-  const selected = selectedKeys(stored, input, kvs);
+  const selected = countOnly ? [] : selectedKeys(stored, input, kvs);
   const expected = limit > 0 ? selected.slice(0, limit) : selected;
+  const difference = (fields: readonly (keyof ReplayedValue)[]): string | undefined =>
+    countOnly ? undefined : firstDifference(expected, kvs, fields, at);
+  // Wrong keys explain a wrong count, and a wrong value a wrong version.
+  const ofData = difference(keysOnly ? ['mod'] : ['value', 'mod']);
+  if (ofData !== undefined) return [{ kind: snapshots, why: ofData }];
+  const hasMore = selected.length > expected.length;
+  const isMoreWrong = !countOnly && isSortedOrFiltered(input) && (more ?? hasMore) !== hasMore;
+  const isCountWrong = (count ?? stored.length) !== stored.length;
+  const texts = [
+    [
+      causes.count,
+      isCountWrong &&
+        `counted ${counted(count!, 'key')} at ${at}, but the store had ${stored.length}`,
+    ],
+    [causes.count, isMoreWrong && `set "more" to ${more} at ${at}; expected ${hasMore}`],
+    [causes.versions, difference(['version', 'create'])],
+  ] as const;
+  return texts.flatMap(([kind, why]) => (why ? { kind, why } : []));
+}
+
+function firstDifference(
+  expected: readonly (ReplayedValue & { readonly key: string })[],
+  kvs: readonly EtcdKeyValue[],
+  fields: readonly (keyof ReplayedValue)[],
+  at: string,
+): string | undefined {
   for (let i = 0; i < Math.max(kvs.length, expected.length); i++) {
     const [want, got] = [expected[i], kvs[i]];
     if (got === undefined) return `omitted the key ${want!.key}, which existed at ${at}`;
-    if (want === undefined || want.key !== got.key) {
+    if (want === undefined || want.key !== got.key)
       return `returned the key ${got.key} at ${at}; expected ${want?.key ?? 'no more keys'}`;
-    }
-    const field = differentField(want, got, keysOnly);
+    // Some histories leave out the version and the creation revision.
+    const isKnown = (one: keyof ReplayedValue): boolean =>
+      one === 'value' || one === 'mod' || got[one] !== undefined;
+    const field = fields.find((one) => isKnown(one) && want[one] !== got[one]);
     if (field === undefined) continue;
     const shown = `${JSON.stringify(got[field])}, not ${JSON.stringify(want[field])}`;
     return `returned the wrong ${field} for ${got.key} at ${at}: ${shown}`;
   }
-  const hasMore = selected.length > expected.length;
-  const isWrong = isSortedOrFiltered(input) && more !== undefined && more !== hasMore;
-  return isWrong ? `set "more" to ${more} at ${at}; expected ${hasMore}` : undefined;
-}
-
-function differentField(
-  want: ReplayedValue,
-  got: EtcdKeyValue,
-  keysOnly: boolean,
-): keyof ReplayedValue | undefined {
-  if (!keysOnly && want.value !== got.value) return 'value';
-  if (want.mod !== got.mod) return 'mod';
-  if (got.version !== undefined && want.version !== got.version) return 'version';
-  return got.create !== undefined && want.create !== got.create ? 'create' : undefined;
+  return undefined;
 }

@@ -12,6 +12,7 @@ import {
   type TxnOperation,
   type TxnOutput,
 } from '../../src/history';
+import { causeOfKind } from '../check';
 import { checkLinearizable } from '../checker/linearizability';
 import { counterexamples } from '../explain/counterexample';
 import { findingKinds } from '../findingKinds';
@@ -24,6 +25,9 @@ export const wrongGuard = {
   failureTitle: 'A write that was guarded by a revision had the wrong outcome',
   effect: 'Kubernetes relies on these guards to detect conflicts and missing objects.',
 } as const;
+
+/** What a search can say of a guard: that it cannot have had its outcome. */
+const unexplainedGuard = causeOfKind(wrongGuard, 'no-order');
 
 const rule = defineRule({
   id: 'single-keys',
@@ -144,6 +148,6 @@ export function checkSingleKeys(all: readonly Operation[]): RuleResult {
     message: `no order of the requests for ${example.key} explains ${opName(culprit)}`,
     operations: all.filter(({ id }) => ids.has(id)),
     culprit,
-    kind: example.operations.some(({ f }) => f === 'get') ? undefined : wrongGuard,
+    kind: example.operations.some(({ f }) => f === 'get') ? undefined : unexplainedGuard,
   });
 }

@@ -1,5 +1,7 @@
 import { prefixEnd, type WatchEvent, type WatchLog, type WatchResponse } from '../../src/history';
+import { missingPrevious } from './missingPrevious';
 import { Replay, replayOf } from './replay';
+import { violationsOf } from './rule';
 import { checkSerializable } from './serializable';
 import { violationMessages, deletion, operation, progress, put, response, watch } from './testing';
 import { checkWatches, BEFORE_CREATION } from './watch';
@@ -167,7 +169,8 @@ describe('the watch rules on a faulty watch', () => {
     const traitsWith = (...later: readonly WatchEvent[]) => {
       const log = watch({ ...allKeys, prevKv: true }, response(events[0]!, events[1]!, ...later));
       const results = checkWatches([log], replay, { expectPreviousValues: true });
-      return results.find(({ rule }) => rule === 'watch-prev-kv')!.violation!.traits;
+      const all = violationsOf(results.find(({ rule }) => rule === 'watch-prev-kv')!);
+      return all.find(({ kind }) => kind === missingPrevious)!.traits;
     };
     const update = put(9, 'a', '3');
     expect(traitsWith({ ...update, prev: { value: '2' } })).toEqual([
@@ -248,7 +251,8 @@ describe('checkSerializable', () => {
     const old = [{ ...kvs[0]!, value: '1' }];
     expect(message({ kvs: old, count: 1 }, { revision: 3 })).toContain('"1", not "2"');
     expect(message({ kvs: [], count: 1 }, { revision: 3 })).toContain('omitted the key a');
-    expect(message({ kvs: [], count: 0 }, { revision: 3 })).toContain('counted 0 keys');
+    expect(message({ kvs: [], count: 0 }, { revision: 3 })).toContain('omitted the key a');
+    expect(message({ count: 0 }, { revision: 3, countOnly: true })).toContain('counted 0 keys');
     expect(message({ kvs: [], count: 0 }, { revision: 9 })).toContain('the store was at 6');
   });
 

@@ -6,13 +6,15 @@
  * than its response, below the compact revision, or after the watch was canceled.
  */
 
-import type { WatchEvent, WatchLog, WatchResponse } from '../../src/history';
+import type { WatchLog, WatchResponse } from '../../src/history';
 import type { CheckDefinition } from '../check';
 import { countWhile } from '../../src/base/helpers/countWhile';
 import { findingKinds } from '../findingKinds';
+import { getOrInsert } from '../lookups';
 import { writerOf } from './durability';
 import type { Replay } from './replay';
 import {
+  causeKeyOf,
   defineRule,
   ruleResult,
   watchRuleOptions,
@@ -24,9 +26,11 @@ import { eventsOf, eventName, startOf, matchesWatch } from './watchExpectations'
 import {
   findInEvents,
   isCreateCheck,
-  prevKvCheck,
+  prevKvChecks,
   reliableCheck,
   resumableCheck,
+  valueCheck,
+  versionCheck,
   type WatchCheck,
   type WatchContext,
   type WatchProblem,
@@ -36,7 +40,8 @@ import { blameWatch, describeHistory, watchName } from './watchLines';
 
 interface WatchRule {
   readonly rule: Rule;
-  readonly check: WatchCheck;
+  /** One for each cause, since a check stops at its first problem in a watch. */
+  readonly checks: readonly WatchCheck[];
   /** Whether the rule needs the store's full change history. */
   readonly needsReplay: boolean;
 }
@@ -103,6 +108,16 @@ const bookmarkable: WatchCheck = (log) => {
       }
       delivered = Math.max(delivered, event.rev);
     }
+    if (isProgress === true) notified = Math.max(notified, rev);
+  }
+  return undefined;
+};
+
+const steadyProgress: WatchCheck = (log) => {
+  let notified = 0;
+  let delivered = 0;
+  for (const { rev, events, isProgress } of log.responses) {
+    for (const event of events) delivered = Math.max(delivered, event.rev);
     // A notification with revision 0 carries no information.
     if (isProgress !== true || rev === 0) continue;
     if (rev < notified) return regression(`progress went back from revision ${notified} to ${rev}`);
@@ -114,16 +129,16 @@ const bookmarkable: WatchCheck = (log) => {
   return undefined;
 };
 
-const noFutureEvents: WatchCheck = (log) => {
+const noFutureEvents: WatchCheck = (log) =>
+  findInEvents(log, (event, { rev }) =>
+    rev > 0 && event.rev > rev
+      ? `${eventName(event)} came in a response with header revision ${rev}`
+      : undefined,
+  );
+
+const noEarlyEvents: WatchCheck = (log) => {
   const start = startOf(log) ?? 0;
-  let early: WatchEvent | undefined;
-  for (const { rev, events } of log.responses) {
-    for (const event of events) {
-      if (rev > 0 && event.rev > rev)
-        return `${eventName(event)} came in a response with header revision ${rev}`;
-      if (event.rev < start) early ??= event;
-    }
-  }
+  const early = findInEvents(log, (event) => (event.rev < start ? event : undefined));
   const why = early && `${eventName(early)} came to a watch that starts at revision ${start}`;
   return why && { why, kind: findingKinds.wrongStart };
 };
@@ -165,13 +180,13 @@ const ended: WatchCheck = (log) => {
 
 type Definition = Omit<CheckDefinition, 'evidence'>;
 
-function watchRule(check: WatchCheck, definition: Definition): WatchRule {
+function watchRule(check: WatchCheck | readonly WatchCheck[], definition: Definition): WatchRule {
   const rule = defineRule({ ...definition, ...watchRuleOptions });
-  return { rule, check, needsReplay: false };
+  return { rule, checks: [check].flat(), needsReplay: false };
 }
 
 /** Defines a rule that compares a watch with the store's full change history. */
-function replayRule(check: WatchCheck, definition: Definition): WatchRule {
+function replayRule(check: WatchCheck | readonly WatchCheck[], definition: Definition): WatchRule {
   return { ...watchRule(check, definition), needsReplay: true };
 }
 
@@ -196,7 +211,7 @@ const rules: readonly WatchRule[] = [
     title: 'The events of a revision come in one response',
     ...findingKinds.split,
   }),
-  watchRule(bookmarkable, {
+  watchRule([bookmarkable, steadyProgress], {
     id: 'watch-bookmarkable',
     title: 'Only newer events follow a progress notification',
     ...findingKinds.progress,
@@ -211,17 +226,17 @@ const rules: readonly WatchRule[] = [
     title: 'An event is marked as a creation if and only if it created its key',
     ...findingKinds.creations,
   }),
-  replayRule(reliableCheck, {
+  replayRule([reliableCheck, valueCheck, versionCheck], {
     id: 'watch-reliable',
     title: 'A watch misses no event and delivers no spurious one',
     ...findingKinds.missed,
   }),
-  replayRule(prevKvCheck, {
+  replayRule(prevKvChecks, {
     id: 'watch-prev-kv',
     title: 'The previous value of an event is what the key held before it',
     ...findingKinds.previous,
   }),
-  watchRule(noFutureEvents, {
+  watchRule([noFutureEvents, noEarlyEvents], {
     id: 'watch-not-future',
     title: 'Every event lies between the start revision and the revision in its response header',
     category: 'events',
@@ -251,36 +266,44 @@ export function checkWatches(
   const events = logs.reduce((sum, log) => sum + eventsOf(log).length, 0);
   const count = logs.reduce((sum, { responses }) => sum + responses.length, 0);
   const usable = rules.filter(({ needsReplay }) => !needsReplay || replay !== undefined);
-  const violations = new Map<Rule, Violation>();
+  const violations = new Map(usable.map(({ rule }) => [rule, new Map<string, Violation>()]));
   // Going watch by watch keeps the events in the CPU cache.
   for (const log of logs) {
-    for (const one of usable) {
-      // Traits name a known defect, which must not hide another violation of the same rule.
-      const first = violations.get(one.rule);
-      if ((first && !first.traits?.length) || one.check(log, context) === undefined) continue;
-      const violation = violationOf(log, one, context);
-      if (!first || !violation.traits?.length) violations.set(one.rule, violation);
+    for (const { rule, checks, needsReplay } of usable) {
+      for (const check of checks) {
+        const problem = check(log, context);
+        if (problem === undefined) continue;
+        const key = causeKeyOf(rule, typeof problem === 'string' ? {} : problem);
+        getOrInsert(violations.get(rule)!, key, () =>
+          violationOf(log, check, needsReplay, context),
+        );
+      }
     }
   }
   return rules.map(({ rule, needsReplay }) => {
     if (needsReplay && replay === undefined) {
       return ruleResult(rule, 0, undefined, 'no watch saw the full history');
     }
-    const violation = violations.get(rule);
-    return ruleResult(rule, Math.max(events, count), violation, 'no watch delivered anything');
+    const found = [...violations.get(rule)!.values()];
+    return ruleResult(rule, Math.max(events, count), found, 'no watch delivered anything');
   });
 }
 
-function violationOf(log: WatchLog, rule: WatchRule, context: WatchContext): Violation {
-  const shortest = shortestViolating(log, rule.check, context);
-  const problem = rule.check(shortest, context)!;
+function violationOf(
+  log: WatchLog,
+  check: WatchCheck,
+  needsReplay: boolean,
+  context: WatchContext,
+): Violation {
+  const shortest = shortestViolating(log, check, context);
+  const problem = check(shortest, context)!;
   const { why, kind, evidence } = typeof problem === 'string' ? { why: problem } : problem;
   // The responses after the violation can show which defect it is.
-  const inFull = rule.check(log, context)!;
+  const inFull = check(log, context)!;
   const traits = typeof inFull === 'string' ? undefined : inFull.traits;
   const blamed = blameWatch(`${watchName(log)}: ${why}`, shortest);
   const violation = { ...blamed, kind, ...(traits && { traits }) };
-  if (!rule.needsReplay) return violation;
+  if (!needsReplay) return violation;
   const writer = evidence && writerOf(evidence, context.options.operations ?? []);
   const nearby = evidence ? [evidence] : context.replay!.near(eventsOf(shortest).at(-1)?.rev ?? 0);
   const lines = [...violation.lines!, describeHistory(nearby)];

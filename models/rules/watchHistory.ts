@@ -2,8 +2,9 @@
 
 import { firstResult } from '../../src/base/helpers/lists';
 import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../src/history';
-import type { FindingKind } from '../check';
-import { traitsOfWatchLog } from './missingPrevious';
+import { causeOfKind, type FindingKind } from '../check';
+import { findingKinds } from '../findingKinds';
+import { missingPrevious, traitsOfWatchLog } from './missingPrevious';
 import type { Replay, ReplayedEvent } from './replay';
 import {
   deliveredUpTo,
@@ -96,8 +97,6 @@ export const reliableCheck: WatchCheck = (log, { replay, options: { knownUpTo = 
       if (!isMissing) return unexpectedEvent(got, replay!);
       return { why: `${eventName(want)} is missing before ${eventName(got)}`, evidence: want };
     }
-    const mismatch = got.type === 'put' ? wrongField(want, got, replay!) : undefined;
-    if (mismatch !== undefined) return { why: mismatch, evidence: want };
   }
   return undefined;
 };
@@ -110,31 +109,61 @@ function unexpectedEvent(event: WatchEvent, replay: Replay): WatchProblem {
   return { why: `${eventName(event)} ${why}`, evidence: recorded };
 }
 
-function wrongField(want: ReplayedEvent, got: WatchEvent, replay: Replay): string | undefined {
-  if (got.value !== undefined && got.value !== want.value) {
-    return `${eventName(got)} has the value ${show(got.value)}, not ${show(want.value)}`;
-  }
+const wrongVersions = causeOfKind(findingKinds.missed, 'versions', {
+  failureTitle: 'An event had a wrong version or creation revision',
+  category: 'api',
+});
+
+/** Checks the puts of the full history that a watch has delivered. */
+function putCheck(
+  check: (got: WatchEvent, replay: Replay) => Omit<WatchProblem, 'evidence'> | undefined,
+): WatchCheck {
+  return (log, { replay, options: { knownUpTo = Infinity } }) =>
+    findInEvents(log, (got) => {
+      const evidence =
+        got.type === 'put' && got.rev <= knownUpTo ? replay!.change(got.key, got.rev) : undefined;
+      const problem = evidence?.type === 'put' ? check(got, replay!) : undefined;
+      return problem && { ...problem, evidence };
+    });
+}
+
+export const valueCheck = putCheck((got, replay) => {
+  const { value } = replay.change(got.key, got.rev)!;
+  if (got.value === undefined || got.value === value) return undefined;
+  return { why: `${eventName(got)} has the value ${show(got.value)}, not ${show(value)}` };
+});
+
+export const versionCheck = putCheck((got, replay) => {
   if (got.version === undefined && got.create === undefined) return undefined;
   const after = replay.at(got.key, got.rev)!;
-  for (const field of ['version', 'create'] as const) {
-    if (got[field] === undefined || got[field] === after[field]) continue;
-    return `${eventName(got)} has ${show(got[field])} as ${field}, not ${show(after[field])}`;
-  }
-  return undefined;
-}
+  const field = (['version', 'create'] as const).find(
+    (one) => got[one] !== undefined && got[one] !== after[one],
+  );
+  const why =
+    field && `${eventName(got)} has ${show(got[field])} as ${field}, not ${show(after[field])}`;
+  return why === undefined ? undefined : { why, kind: wrongVersions };
+});
 
 function show(value: unknown): string {
   return JSON.stringify(value) ?? 'none';
 }
 
 /** Checks events' previous values. After a cancel, etcd may omit them from events in flight. */
-export const prevKvCheck: WatchCheck = (log, { replay, options }) =>
-  findInEvents(log, (event, response) => {
-    const why = wrongPrevious(log, event, response, { replay, options });
-    if (why === undefined) return undefined;
-    const traits = event.prev === undefined ? traitsOfWatchLog(log) : [];
-    return { why: `${eventName(event)} ${why}`, evidence: lastBefore(replay!, event), traits };
-  });
+export const prevKvChecks = [false, true].map(
+  (isMissing): WatchCheck =>
+    (log, { replay, options }) =>
+      findInEvents(log, (event, response) => {
+        if ((event.prev === undefined) !== isMissing) return undefined;
+        const why = wrongPrevious(log, event, response, { replay, options });
+        if (why === undefined) return undefined;
+        const cause = isMissing && { kind: missingPrevious, traits: traitsOfWatchLog(log) };
+        return {
+          why: `${eventName(event)} ${why}`,
+          evidence: lastBefore(replay!, event),
+          ...cause,
+        };
+      }),
+);
 
 function wrongPrevious(
   log: WatchLog,

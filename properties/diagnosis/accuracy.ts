@@ -17,6 +17,8 @@ export const injections = [...writeDefects, ...responseDefects, ...streamDefects
 export interface Trial {
   readonly injected: readonly Injection[];
   readonly run: RecordedRun;
+  /** The run before any defect was injected. */
+  readonly clean: RecordedRun;
 }
 
 function pickBy(choices: readonly number[]): Chooser {
@@ -40,8 +42,9 @@ function injectInto(
   for (const i of applicableRuns.keys()) {
     const pick = pickBy(choices);
     try {
-      const baseRun = applicableRuns[(start + i) % applicableRuns.length]!;
-      return { injected, run: injected.reduce((run, defect) => defect.inject(run, pick), baseRun) };
+      const clean = applicableRuns[(start + i) % applicableRuns.length]!;
+      const run = injected.reduce((earlier, defect) => defect.inject(earlier, pick), clean);
+      return { injected, run, clean };
     } catch (error) {
       if (!(error instanceof NotApplicable)) throw error;
     }

@@ -3,7 +3,9 @@ import { gunzipSync } from 'node:zlib';
 
 import { allCalls, factOf } from '../../chaos/suites/record/calls/call';
 import { keyOf } from '../../chaos/suites/record/facts';
+import { partsOf } from '../../chaos/suites/record/parts';
 import { rowsPart } from '../../chaos/suites/record/parts/rows';
+import { withPlansOf } from '../../chaos/suites/record/parts/storedPlans';
 import { parseRecord } from '../../chaos/suites/record/stored/read';
 import { recordText } from '../../chaos/suites/record/stored/write';
 import { storedBy } from './testing/versions';
@@ -48,6 +50,20 @@ it('the record of 906cbd41 opens whole, and its rows are compared with those of 
   expect(record.size).toBe(28);
   expect([...record.values()].flatMap(({ facts }) => [...facts])).toHaveLength(296);
   expect(rowsPart.fromOlder!(record)?.facts.size).toBeGreaterThan(0);
+});
+
+it.each([
+  ['87882448', 'record.jsonl.gz', 'etcd'],
+  ['4685e2a2', 'record.jsonl.gz', 'etcd'],
+  ['906cbd41', 'known.records/kine.kubernetes.jsonl', 'kubernetes'],
+  ['026c7f35', 'known.records/kine.kubernetes.jsonl', 'kubernetes'],
+] as const)('the record of %s is compared on all of its own plans', (version, file, profile) => {
+  const bytes = readFileSync(storedBy(version, file));
+  const record = parseRecord((file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString());
+  const parts = withPlansOf(record, partsOf({ kind: 'reference', runtime: 'process' }, profile));
+  expect(parts.filter(({ plan }) => plan).map(({ name }) => name)).toEqual(
+    [...record.keys()].filter((name) => /^(?:the|generated) plan /.test(name)),
+  );
 });
 
 it('the record of 026c7f35 opens, and is written back as it was', () => {

@@ -38,6 +38,7 @@ export const leakIssues: readonly UpstreamIssue[] = [
     title: 'The gRPC proxy keeps memory for each key that was ever read through it',
     checks: leaksOf('Range@proxy', 'Txn@proxy'),
     allocations: /^(?:cache|adt)\./,
+    size: { bytes: 450, objects: 8 },
     trigger: 'client',
     fixedIn: [],
   },

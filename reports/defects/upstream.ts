@@ -58,11 +58,6 @@ export function idsOf({ id, formerId }: UpstreamIssue): readonly string[] {
   return formerId === undefined ? [id] : [id, formerId];
 }
 
-/** The names that accept an issue. They include a former id that now belongs to another issue. */
-export function acceptingNames({ id }: Upstream): readonly string[] {
-  return [...new Set(idsOf(issueWithId(id)!).map(currentName))];
-}
-
 /** Replaces the former id of an issue with its current one, and keeps any other name. */
 export function currentName(name: string): string {
   return issueWithId(name)?.id ?? name;
@@ -151,7 +146,7 @@ function candidateOf(issue: UpstreamIssue, checkId: string, finding: Finding): C
   const { id, panics = [], crashTriggers = [] } = issue;
   const symptoms = symptomsOf(issue, checkId);
   const { crash, counts, traits: own = [] } = finding;
-  if (finding.leak?.allocations.some((name) => issue.allocations?.test(name) === false))
+  if (finding.leak?.mainAllocations.some((name) => issue.allocations?.test(name) === false))
     return false;
   if (issue.trait !== undefined && own.includes(issue.trait)) return { id };
   // A plan that the deadline left unshrunk may have the traits by chance.

@@ -1,5 +1,5 @@
 /** Defines an entry of the upstream issue table, and computes which releases an issue affects. */
-import type { Category, Trigger } from '../../models/check';
+import type { Category, Size, Trigger } from '../../models/check';
 
 /** The trait of a failure that a test met, but was not written for. It matches no symptom. */
 export const INCIDENTAL = 'incidental';
@@ -45,8 +45,10 @@ export interface UpstreamIssue {
   readonly savedPlans?: readonly string[];
   /** A trait that identifies the defect, whichever check was running. */
   readonly trait?: string;
-  /** For a leak: the functions that allocate it. Whatever else leaks beside it is another defect. */
+  /** For a leak: the functions that allocate it. Whatever leaks beside them is another defect. */
   readonly allocations?: RegExp;
+  /** For a leak: the largest size that we have measured in any affected release. */
+  readonly size?: Size;
   readonly panics?: readonly Panic[];
   /** The traits of the requests that cause the crash, whatever a release prints for it. */
   readonly crashTriggers?: readonly (readonly string[])[];

@@ -42,9 +42,9 @@ it.each([
 });
 
 it.each([
-  ['sortedLimit', 'etcd-io/etcd#13871'],
-  ['sortedLimit', '"#13871"'],
-  ['sortedLimit', 'https://github.com/etcd-io/etcd/issues/13871'],
+  ['sortedLimit', 'etcd:limit-before-sort'],
+  ['negativeRevision', '"#13871"'],
+  ['negativeRevision', 'https://github.com/etcd-io/etcd/issues/13871'],
   ['negativeRevision', 'api:transactions-a-negative-revision-means-the-newest'],
   ['negativeRevision', '13871'],
   ['header', 'own'],
@@ -53,6 +53,11 @@ it.each([
 ] as const)('known.yaml accepts the defect %s by the name %s', (name, entry) => {
   const known = parseKnownFailures(`- { finding: ${entry}, reason: accepted, until: 2027-03-31 }`);
   expect(decide(runs[name], known, '2026-12-31').properties[0]!.known).toMatch(/^accepted/);
+});
+
+it('an entry for one issue accepts no other defect that once had its id', () => {
+  const known = [{ finding: 'etcd-io/etcd#13871', reason: 'accepted' }];
+  expect(decide(runs.sortedLimit, known, '2026-12-31').properties[0]!.known).toBeUndefined();
 });
 
 it('a defect that is not reported upstream has no link to an issue', () => {

@@ -14,6 +14,7 @@ import {
   describeExpiry,
   describeKnownFailure,
   isCurrent,
+  isFitting,
   matchesIn,
   withoutKnownMarks,
   type KnownFailure,
@@ -58,7 +59,7 @@ function byEntry(result: PropertyResult, matches: readonly Match[], today: strin
   if (result.verdict !== 'fail' || isFailedRestore(result)) return {};
   // What the baseline is proven to lack is no defect of its release.
   const isNew = result.trial?.outcome === 'regression';
-  const fitting = matches.filter(({ entry, isRefuted }) => !isRefuted && !(isNew && entry.release));
+  const fitting = matches.filter((match) => isFitting(match) && !(isNew && match.entry.release));
   const match = fitting.find(({ entry }) => isCurrent(entry, today));
   if (match === undefined) return fitting[0] ? { expiry: describeExpiry(fitting[0].entry) } : {};
   const { entry, name, reason } = match;

@@ -8,6 +8,7 @@
 import type { Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
 import { groupBy } from '../../src/base/helpers/lists';
+import { largestOf } from './known/bounds';
 import { reasonFor, expiryDateFrom, joinedEntry, storedSignature } from './known/knownLines';
 import { placeOf, checkIdOf, isFailedRestore, targetNameOf } from '../result/checkNames';
 import { stateOf, type PropertyResult } from '../result/runReport';
@@ -132,6 +133,8 @@ function causeOf(
     target: targetNameOf(witness),
     also: crashes.map((crash) => storedSignature(crash.signature)),
     facts: roots.flatMap((one) => one.finding.facts ?? []),
+    size: largestOf([...roots, ...effects].map((one) => one.finding.size)),
+    allocations: roots.flatMap((one) => one.finding.leak?.allocations ?? []),
   };
   const needsEntry = stateOf(witness) !== 'known' && !witness.expiry && !isFailedRestore(witness);
   return {

@@ -38,6 +38,8 @@ interface Sources {
   };
   readonly earlier?: string;
   readonly blind?: boolean;
+  /** The time limit that the user has given. */
+  readonly minutes?: number | undefined;
 }
 
 /** Returns `known.plans` for `known.yaml`. */
@@ -47,7 +49,7 @@ export function planFolderOf(knownFile: string): string {
 }
 
 /** Reads the defects that a run knows from the start. A damaged plan only gets a warning. */
-export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefects {
+export function earlierDefects({ known, earlier, blind, minutes }: Sources): EarlierDefects {
   const accepted = known === undefined ? [] : readPlans(planFolderOf(known.path), known.entries);
   const seen =
     earlier === undefined || !existsSync(earlier)
@@ -58,7 +60,9 @@ export function earlierDefects({ known, earlier, blind }: Sources): EarlierDefec
     plans: [...accepted, ...seen],
     accepted: current.flatMap(namesOfEntry),
     isBlind: blind,
-    isReadOnly: earlier === undefined && !known?.isUpdated,
+    entries: current,
+    planUse: known?.isUpdated ? 'finished' : earlier === undefined ? 'dropped' : 'kept',
+    limitsComparisons: minutes === undefined && !known?.isUpdated,
   };
 }
 

@@ -10,7 +10,7 @@ import {
   upgradeAdviceFor,
   type RunReport,
 } from '../../reports';
-import { nextCommandLines } from '../../reports/write/nextCommands';
+import { adviceLines, nextCommandLines } from '../../reports/write/nextCommands';
 import type { CliInvocation } from '../../reports/result/invocation';
 import { notifyFlags } from './notify';
 import { exitCodeOf } from '../base/runtime/command/exitCodes';
@@ -38,7 +38,7 @@ export const runFlags = {
 } satisfies Flags;
 
 export type RunOptions = OptionsOf<typeof runFlags> & {
-  readonly minutes?: number;
+  readonly minutes?: number | undefined;
   readonly earlier?: string;
 };
 
@@ -95,7 +95,7 @@ export function renderText(
   const screen = { colours, columns, isFull: rows === true };
   const path = shortPath(directory);
   const files = { directory: shortPath(asLatest(directory)), known };
-  const next = rows ? [] : nextCommandLines(report, files);
+  const next = [...(rows ? [] : nextCommandLines(report, files)), ...adviceLines(report)];
   const footer = [
     ...(next.length === 0 ? [] : ['', ...next]),
     `report: ${join(path, 'index.html')}`,

@@ -58,7 +58,13 @@ export async function runPreset(
     profile === 'kubernetes' ? kubernetesCheck : simulationCheck,
   );
   const plan = {
-    ...planOf(options, invocation, task),
+    // The limit of a night is none that its user has chosen.
+    ...planOf(
+      { ...options, minutes: options === given ? given.minutes : undefined },
+      invocation,
+      task,
+    ),
+    deadlineSeconds: options.minutes && options.minutes * 60,
     title: titleOf(suite, wanted.kind),
     target: wanted.kind,
     builds: { target: wanted, baseline: baseline?.target },
@@ -101,9 +107,11 @@ export async function runPreset(
   finishRun(finished, options, task);
 }
 
-/** Old copies of nightly.sh give only `--minutes`, which then means the time of their search. */
+/** A night has a default limit. In old copies of nightly.sh, `--minutes` is that of the search. */
 function withNightLimit(options: PresetOptions): PresetOptions {
-  const { baseline, minutes, searchMinutes, only = [] } = options;
+  const { baseline, minutes, searchMinutes, earlier, only = [] } = options;
+  if (earlier !== undefined && searchMinutes && !minutes)
+    return { ...options, minutes: Math.max(searchMinutes, NIGHT_MINUTES_MAX) };
   const isSearch = scenarios.every((one) => isTimed(one) || !only.includes(one.name));
   if (!baseline?.startsWith(ACCEPTED_PREFIX) || !minutes || searchMinutes || !isSearch)
     return options;

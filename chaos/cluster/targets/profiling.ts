@@ -4,12 +4,16 @@ import type { Environment } from './processes/programEnvironment';
 /** How a store is configured: by the flags of the reference store or of etcd, or in its own way. */
 export type Dialect = 'reference' | 'etcd' | 'own';
 
-/** A long Raft log would look like a leak until it is full, and the check replaces peers often. */
-const commonFlags = ['--snapshot-count=32', '--strict-reconfig-check=false'];
+/** A long Raft log would look like a leak until it is full. */
+export const SNAPSHOT_COUNT = 32;
+/** A paused member must not need a snapshot, after which etcd keeps its log for a while. */
+export const CATCH_UP_ENTRIES = 1_200;
+/** The check replaces peers often. */
+const commonFlags = [`--snapshot-count=${SNAPSHOT_COUNT}`, '--strict-reconfig-check=false'];
 /** Not every store that takes etcd's flags has these. */
 const optionalSettings = {
   'enable-pprof': 'true',
-  'snapshot-catchup-entries': '500',
+  'snapshot-catchup-entries': String(CATCH_UP_ENTRIES),
   'bcrypt-cost': '4',
 };
 /** A token that is not used for this long is dropped, so that logins leave nothing behind. */

@@ -27,10 +27,10 @@ export class CaseHistory {
   check(isKnown: (failure: Failure) => boolean): void {
     if (this.execution.sender.isKubernetes) return;
     const results = judgeRules(this.recorder.history(), { findsCauses: false });
-    for (const { check, rule, violation } of results) {
+    for (const { check, violation } of results) {
       if (violation === undefined) continue;
       const { kind = check, message: actual, expected = check.title, traits = [] } = violation;
-      const failure = { kind, symptom: `rule:${rule}`, actual, expected, traits } as const;
+      const failure = { kind, symptom: `rule:${check.id}`, actual, expected, traits } as const;
       if (isKnown(failure)) continue;
       this.execution.lines.push(...counterexampleOf(violation, '').lines);
       throw new CaseFailure(failure);

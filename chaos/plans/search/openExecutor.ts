@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { StoredPlan } from '../../../reports/result/changes';
 import { stopReasonOf, type Stage } from '../../stage';
 import { makeTarget, type TargetOptions } from '../../cluster/targets/makeTarget';
 import type { Scope } from '../draw/drawPlan';
@@ -25,10 +26,11 @@ export interface OpenedExecutor {
 /** Returns the defects that a search on this stage knows from the start. */
 export function earlierOn(
   { target: { description } }: Stage,
-  { plans, accepted, isReadOnly }: EarlierDefects = { plans: [] },
+  earlier: EarlierDefects = { plans: [] },
 ): TriageOptions['earlier'] {
-  const own = plans.filter(({ target = description.target }) => target === description.target);
-  return { plans: own, accepted, isReadOnly };
+  const isOwn = ({ target = description.target }: StoredPlan): boolean =>
+    target === description.target;
+  return { ...earlier, plans: earlier.plans.filter(isOwn) };
 }
 
 /** Returns the other build of a comparison, which runs plans as this executor does. */

@@ -17,7 +17,7 @@ import {
 } from '../../../reports';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { counted, listed } from '../../../src/base/helpers/words';
-import { crashFinding } from '../../stage/checks/crash';
+import { crashFinding, crashSignature } from '../../stage/checks/crash';
 import type { Scope } from '../draw/drawPlan';
 import { featureNames } from '../draw/features';
 import { hasFault, type Step } from '../format/plan';
@@ -38,6 +38,7 @@ import { factsOfDefect, type Counterexample, type Defect } from '../triage/defec
 import { runControls, withControls, type ControlOptions } from './controls';
 import { needsOf } from './needs';
 import type { Search } from './search';
+import { crashContextOf, isShrunkSequence, sequenceNamesOf } from './sequenceNames';
 
 export const casesCheck = defineCheck({
   id: 'generated-cases',
@@ -161,7 +162,9 @@ export function withPlan(finding: Finding, defect: Defect): Finding {
     : defect.replays.failures > 0 && { neededFaults: [...new Set(faults)] };
   const named = { ...finding, ...names, ...marks, ...needs, ...(builds && { builds }) };
   if (knownBy === 'name') return named;
-  return { ...named, plan: storedText ?? planText(plan, shownBy(defect, named)) };
+  const text = storedText ?? planText(plan, shownBy(defect, named));
+  if (!defect.isPossiblyNew) return { ...named, plan: text };
+  return { ...named, plan: text, isPossiblyNew: true, title: `Possibly new: ${named.title}` };
 }
 
 /** Completes a finding with its plan, its control runs and the failures that it has absorbed. */
@@ -188,16 +191,27 @@ export function findingOfDefect(defect: Defect): Finding {
   const { trigger, ...untriggered } = details;
   // Without a trigger, a crash counts as a vulnerability and stays out of the summaries.
   const isUnshrunk = knownBy === 'name' || knownBy === 'build';
-  if (crash !== undefined)
-    return crashFinding(crash, 'explore', isUnshrunk ? untriggered : details);
+  const isSequence = isShrunkSequence(defect);
+  if (crash !== undefined) {
+    const finding = crashFinding(crash, 'explore', isUnshrunk ? untriggered : details);
+    const signature = isSequence
+      ? crashSignature(crash, crashContextOf(defect))
+      : finding.signature;
+    return signature === finding.signature
+      ? finding
+      : { ...finding, signature, formerSignature: finding.signature };
+  }
   const needs = replays.failures === 0 ? [] : needsOf(defect);
   const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
+  const own = ['explore', phraseOf(symptom), needs.join('+')]
+    .filter(Boolean)
+    .join(':')
+    .replaceAll(/:? /g, '-');
   return findingOf(kind, {
     ...(isUnproven ? untriggered : details),
-    signature: ['explore', phraseOf(symptom), needs.join('+')]
-      .filter(Boolean)
-      .join(':')
-      .replaceAll(/:? /g, '-'),
+    ...(isSequence
+      ? { signature: sequenceNamesOf(defect).signature, formerSignature: own }
+      : { signature: own }),
     title: titleOf(failure, defect.plan.isUnfinished ? [] : needs),
   });
 }

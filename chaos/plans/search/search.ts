@@ -70,6 +70,8 @@ const SLICE_CASES = 20;
 const OWED_CASES_AT_ONCE = 2;
 /** After a regression, one case at a time goes on while this many symptoms wait. */
 const WAITING_MAX = 4;
+/** About this many runs decide a failure. */
+const USUAL_RUNS = 20;
 /** However little time is left, a failure gets a few runs. */
 const SHRINK_MS_MIN = 3_000;
 
@@ -145,7 +147,27 @@ export class Search {
   /** The stored defects whose plans run before the cases. A situation runs its own plan. */
   get replayed(): readonly StoredDefect[] {
     const all = this.options.replaysStored ? this.triage.stored : [];
-    return all.filter(({ shows }) => shows.situation === undefined);
+    const isFinishing = this.options.earlier?.planUse === 'finished';
+    return all.filter((one) => one.shows.situation === undefined || (isFinishing && one.needsWork));
+  }
+
+  /** Says what is being compared with the stored defects, if anything is. */
+  get comparing(): string | undefined {
+    const { clock, backlog } = this.triage;
+    const [subject] = clock.subjects;
+    if (subject === undefined) return undefined;
+    const others = clock.subjects.length - 1 + backlog.waitingCount;
+    const more = others > 0 ? ` and ${others} more` : '';
+    return `comparing "${subject}"${more} with the known defects`;
+  }
+
+  /** Returns the share of the work that is done, if the search has this many cases. */
+  doneShareOf(caseCount: number): number {
+    const { totals, triage } = this;
+    const done = totals.cases + totals.attempts;
+    const runsPerFailure = (totals.attempts + USUAL_RUNS) / (triage.backlog.examinedCount + 1);
+    const left = Math.max(0, caseCount - totals.cases) + runsPerFailure * triage.backlog.openCount;
+    return done / Math.max(1, done + left);
   }
 
   /** Searches until the work is done. After an abort, the results so far remain. */
@@ -238,7 +260,8 @@ export class Search {
 
   /** In a breadth-first search, the failures share the time that the worst few leave. */
   private budgetOf(failure: Failure, priority: Priority): Budget {
-    const { budget, turn } = this.options;
+    const { budget, turn, earlier } = this.options;
+    if (earlier?.planUse === 'finished') return { members: Infinity, ms: Infinity };
     const usual = { ...usualBudget, ...budget?.(failure) };
     if (priority === 'decisive') return usual;
     const evenShare = 1 / (this.triage.backlog.waitingCount + 1);

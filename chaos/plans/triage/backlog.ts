@@ -20,6 +20,8 @@ function holding<Item>(list: Item[], item: Item): Disposable {
 }
 
 export class Backlog {
+  /** How many examinations have begun. */
+  examinedCount = 0;
   private readonly queue: Waiting[] = [];
   /** The symptoms of the failures that are being examined. */
   private readonly examined: string[] = [];
@@ -32,6 +34,11 @@ export class Backlog {
   /** How many different symptoms wait to be examined. */
   get waitingCount(): number {
     return new Set(this.queue.map(([{ failure }]) => failure.symptom)).size;
+  }
+
+  /** How many failures are being examined, or wait for that. */
+  get openCount(): number {
+    return this.examined.length + this.waitingCount;
   }
 
   get symptoms(): readonly string[] {
@@ -58,6 +65,7 @@ export class Backlog {
   }
 
   beginExamining({ symptom }: Failure): Disposable {
+    this.examinedCount += 1;
     return holding(this.examined, symptom);
   }
 

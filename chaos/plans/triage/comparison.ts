@@ -6,7 +6,7 @@ import type { Counterexample } from './defects';
 import { alwaysFails } from './rates';
 import { isSought } from './replay';
 import type { Runs } from './runs';
-import { hasTriggerOf, runWithout } from './sameness';
+import { hasTriggerOf, isAlike, runWithout } from './sameness';
 import type { StoredDefect } from './stored';
 
 export type Comparison =
@@ -39,6 +39,17 @@ export function couldExplain(stored: StoredDefect, found: Counterexample): boole
   const category = shows.category ?? defect?.failure.kind.category;
   if (trigger === undefined || hasWorsened) return false;
   return hasTriggerOf({ ...shows, ...(category && { category }) }, trigger, found);
+}
+
+/** Returns the stored defects that need a trigger for this failure, the likeliest first. */
+export function lackingTriggers(
+  all: readonly StoredDefect[],
+  found: Counterexample,
+): StoredDefect[] {
+  const likenessOf = ({ shows }: StoredDefect): number => Number(isAlike(shows, found.failure));
+  return all
+    .filter((stored) => stored.needsTriggerFor(found))
+    .sort((a, b) => likenessOf(b) - likenessOf(a));
 }
 
 /** Returns the record of a plan of the defect that has this symptom, and is part of this plan. */
@@ -95,6 +106,6 @@ async function compareWith(
   }
   if (remaining.length > 0 || doubt === undefined || doubt === 'no verdict') return result;
   // No experiment separates two races with the same trigger, so their symptom decides.
-  const isAlike = doubt === 'rare' || isSought(stored.shows, found.failure);
-  return isAlike && !alwaysFails(stored.shows) ? result : undefined;
+  const mayBeSame = doubt === 'rare' || isSought(stored.shows, found.failure);
+  return mayBeSame && !alwaysFails(stored.shows) ? result : undefined;
 }

@@ -34,6 +34,8 @@ export interface Defect extends Counterexample {
   /** For an unfinished plan: hashes of the smaller ones that passed, which need no further run. */
   readonly tried?: readonly string[] | undefined;
   readonly builds?: BuildRuns | undefined;
+  /** Set if no time was left to tell it from the stored defects. */
+  readonly isPossiblyNew?: boolean;
   /** The number of the case that showed it first, from 1; 0 if a stored plan did. */
   readonly caseNumber: number;
   readonly seconds: number;

@@ -1,4 +1,5 @@
 /** What a search knows from the start: the defects of earlier runs, and the other build. */
+import type { KnownFailure } from '../../../reports';
 import type { Replay, StoredPlan } from '../../../reports/result/changes';
 import type { RunSettings, TestContext } from '../../stage';
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
@@ -15,8 +16,15 @@ export interface EarlierDefects {
   readonly accepted?: readonly string[] | undefined;
   /** Whether no case is derived from these plans, or from the saved ones. Default false. */
   readonly isBlind?: boolean | undefined;
-  /** Whether no later run will get these plans as this one has shrunk them. Default false. */
-  readonly isReadOnly?: boolean | undefined;
+  /** The entries of known.yaml that have not expired. Default none. */
+  readonly entries?: readonly KnownFailure[] | undefined;
+  /**
+   * What becomes of the plans. Without a later reader they are `dropped`. The default is that they
+   * are `kept` as far as they got. For known.yaml they are `finished`, whatever that costs.
+   */
+  readonly planUse?: 'dropped' | 'kept' | 'finished' | undefined;
+  /** Whether the comparison of failures with these plans has a time limit. Default false. */
+  readonly limitsComparisons?: boolean | undefined;
   /** The build that is asked about each failure. Default none. */
   readonly otherBuild?: ComparedBuild | undefined;
   readonly onReplays?: (replays: readonly Replay[]) => void;

@@ -23,7 +23,7 @@ import type { Symptom } from '../format/symptoms';
 
 export interface RegisterOptions {
   /** The defects that the run knows from the start. Default none. */
-  readonly earlier?: Pick<EarlierDefects, 'plans' | 'accepted' | 'isReadOnly'> | undefined;
+  readonly earlier?: Omit<EarlierDefects, 'otherBuild' | 'onReplays'> | undefined;
   /** Names a defect as its search does. */
   readonly findingOf: (defect: Defect) => Finding;
   readonly onDefect?: (defect: Defect) => void;
@@ -297,7 +297,9 @@ export class Register {
     // in the code. Only its trigger can then tell it from another one.
     const isBareExit = crash !== undefined && !crash.isPanic && crash.line === undefined;
     const needsTrigger = isBareExit && (finding.trigger === 'client' || replays.failures === 0);
-    const former = needsTrigger ? signature : formerSignature;
+    const former = needsTrigger ? (formerSignature ?? signature) : formerSignature;
+    // Earlier releases added the trigger to the name that the search had then.
+    const alias = needsTrigger && formerSignature && formerSignature + suffix;
     let own = needsTrigger ? signature + suffix : signature;
     while (storedNames.includes(own) || signatures.includes(own)) own += suffix;
     // The upstream issue of a race that never recurred is all that can recognize it.
@@ -307,6 +309,7 @@ export class Register {
     return {
       signature: own,
       ...(former && { formerSignature: storedNames.includes(former) ? undefined : former }),
+      ...(alias && !storedNames.includes(alias) && { aliases: [alias] }),
       ...(rivals.length > 0 && { differsFrom: rivals.flatMap(({ names }) => names) }),
     };
   }

@@ -78,6 +78,11 @@ export function outlineOf(plan: Plan): string {
   return JSON.stringify([traitsOfCluster(plan.cluster), steps, keyConditionsOf(plan)]);
 }
 
+/** Two failures with the same key repeat the same stored defect, or none. */
+export function keyOf({ failure, plan }: Counterexample): string {
+  return `${failure.symptom} ${failure.kind.category} ${outlineOf(plan)}`;
+}
+
 export interface Experiment extends ShrinkLimits {
   /** Runs a plan, and looks for the failure in question. */
   readonly run: (plan: Plan) => Promise<Replayed>;

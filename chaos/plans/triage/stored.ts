@@ -66,6 +66,11 @@ export class StoredDefect {
     return this.plan.isUnfinished === true || this.shows.failures === 0;
   }
 
+  /** Whether a later run might have to shrink it, or to measure its trigger. */
+  get needsWork(): boolean {
+    return this.isUnfinished || (this.shows.trigger === undefined && !this.shows.isMinimal);
+  }
+
   /** An earlier release measured no trigger, but a shrunk plan has little else. */
   get trigger(): readonly string[] | undefined {
     const isWhole = this.isUnfinished || this.shows.situation !== undefined;

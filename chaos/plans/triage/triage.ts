@@ -14,7 +14,8 @@ import type { Failure } from '../execute/failure';
 import { titleOf } from '../execute/titles';
 import { SecondaryFailures, type Origin } from './secondaryFailures';
 import { Backlog } from './backlog';
-import { compare, couldExplain, type Comparison } from './comparison';
+import { compare, couldExplain, lackingTriggers, type Comparison } from './comparison';
+import { ComparisonClock, unlessOutOfTime } from './comparisonClock';
 import { needsRepeat } from './confirmation';
 import { mayFollowFrom, regressionBehind } from './consequences';
 import { factsOfDefect, unfinished, type Counterexample } from './defects';
@@ -24,22 +25,26 @@ import { inBoth } from './compareBuilds';
 import { buildsWith, failsOn, needsPlan } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
 import { Register, type Source } from './register';
-import { isSought, mayGoPast, observe, type KnownSymptoms } from './replay';
+import { isSought, mayGoPast, observe, type KnownSymptoms, type Runner } from './replay';
 import { Runs } from './runs';
-import { isAlike, outlineOf } from './sameness';
+import { keyOf, outlineOf } from './sameness';
 import { storedDefectsOf, type StoredDefect } from './stored';
 
 const CUT_SHORT = 'because its runs did not finish';
+const LATE = 'because the time for that was up';
 
 export class Triage {
   readonly stored: readonly StoredDefect[];
   readonly register: Register;
   readonly backlog: Backlog;
+  readonly clock: ComparisonClock;
   /** Whether a failure is known that only this build has. */
   hasDifference = false;
   private readonly secondaryFailures: SecondaryFailures;
   /** The stored defect that a failure has repeated, by its symptom and the outline of its plan. */
   private readonly repeats = new Map<string, StoredDefect>();
+  /** The sources of the work that only decides whether a failure repeats a stored defect. */
+  private readonly compared = new WeakSet<Origin>();
   private placeCount = 0;
 
   constructor(private readonly options: TriageOptions) {
@@ -47,14 +52,16 @@ export class Triage {
     this.stored = storedDefectsOf(earlier?.plans ?? [], fit);
     this.register = new Register(this.stored, options);
     this.backlog = new Backlog(this.stored);
+    this.clock = new ComparisonClock(earlier?.limitsComparisons ?? false);
     const mayPass = this.stored.length > 0 || earlier?.accepted?.length || options.otherBuild;
     this.secondaryFailures = new SecondaryFailures(this.stored, Boolean(mayPass));
   }
 
   /** Runs a case, which goes on after the failures that are no surprise. */
-  runCase(plan: Plan, onFailure: (found: Counterexample) => void): Promise<CaseResult> {
+  async runCase(plan: Plan, onFailure: (found: Counterexample) => void): Promise<CaseResult> {
     const { executor, runCase, mayReuse = false } = this.options;
-    return beside(
+    using _searching = this.clock.beginCase();
+    return await beside(
       () =>
         runCase?.(plan, this.symptoms, onFailure) ??
         observe(executor, plan, { mayReuse, goesPast: this.goesPast, onOther: onFailure }),
@@ -90,8 +97,10 @@ export class Triage {
 
   /** Finds out whether this build has a stored defect, and shrinks it further if that is kept. */
   async replay(stored: StoredDefect): Promise<void> {
-    const mayResume = stored.isUnfinished && !this.options.earlier?.isReadOnly;
-    if ((await this.isPresent(stored, false)) && mayResume) await this.resume(stored, false);
+    const { planUse = 'kept' } = this.options.earlier ?? {};
+    const mayResume = { dropped: false, kept: stored.isUnfinished, finished: stored.needsWork };
+    if ((await this.isPresent(stored, false)) && mayResume[planUse])
+      await this.resume(stored, false).catch(unlessOutOfTime);
   }
 
   private get symptoms(): KnownSymptoms {
@@ -132,12 +141,27 @@ export class Triage {
     const source = this.placed(origin);
     const work = this.investigationOf(found, source);
     using _examining = this.backlog.beginExamining(found.failure);
+    using _comparing = this.mayRepeat(work, source)
+      ? this.beginComparing(source, titleOf(found.failure))
+      : undefined;
     try {
       await this.decide(work, source, keyOf(found));
     } catch (error) {
       this.settle(work, source);
-      throw error;
+      unlessOutOfTime(error);
     }
+  }
+
+  private beginComparing(source: Origin, subject: string): Disposable {
+    this.compared.add(source);
+    return this.clock.beginComparing(subject);
+  }
+
+  /** Whether a stored defect may explain a failure, as far as that is known without any run. */
+  private mayRepeat(work: Investigation, source: Source): boolean {
+    const isRival = (stored: StoredDefect): boolean =>
+      couldExplain(stored, work.found) && stored.replay.outcome !== 'fixed';
+    return this.stored.some(isRival) || this.unmeasuredFor(work, source).length > 0;
   }
 
   private async decide(work: Investigation, source: Source, key: string): Promise<void> {
@@ -179,6 +203,7 @@ export class Triage {
     if (!recurs && race !== undefined) return repeat(race);
     if (this.mayBeLeftover(work)) return this.settle(work, source);
     const isNew = comparison.outcome === 'new';
+    if (isNew) this.compared.delete(source);
     if (work.builds?.outcome === 'only' && isNew) {
       this.hasDifference = true;
       work.options.runs.isUrgent = !needsRepeat(failure);
@@ -259,28 +284,28 @@ export class Triage {
     const doubt = (reason: string): void => this.options.onDoubt(reason, found, source.caseNumber);
     if (outcome === 'dismissed')
       return doubt(`a failure did not recur: ${failure.actual}; expected: ${failure.expected}`);
-    const rivals = this.stored.filter(
-      (stored) => couldExplain(stored, found) && stored.replay.outcome !== 'fixed',
-    );
     const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
     if (cause !== undefined) return this.absorb(cause, found, source);
     if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
-    const unmeasured = this.unmeasuredFor(work, source);
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
     // The trials of an ordinary comparison go on after the search, and decide the failure then.
     const isOwnDefect =
       (this.options.otherBuild?.isAccepted === false && work.builds === undefined) ||
       this.isNewInBuild(work.builds);
+    const isPossiblyNew = this.mayRepeat(work, source) && !isOwnDefect;
+    const isLate = this.clock.msLeft <= 0;
+    // The next night continues with the plan, and does not report its failure again.
+    const isForNextNight = isLate && this.options.earlier?.planUse === 'kept';
     if (outcome === 'open') pend(`could not be confirmed, ${CUT_SHORT}`);
     else if (this.mayBeLeftover(work)) pend('was not reproduced in an empty store');
     else if (this.register.regressions.some((one) => mayFollowFrom(factsOfDefect(one), found)))
       pend('may follow from a regression of this run');
-    else if (rivals.length + unmeasured.length > 0 && !isOwnDefect)
-      pend(`could not be compared with the known defects, ${CUT_SHORT}`);
+    else if (isPossiblyNew && !isForNextNight)
+      pend(`could not be compared with the known defects, ${isLate ? LATE : CUT_SHORT}`);
     else {
       // One run of a plan that is not shrunk says too little about what its failure needs.
       const replays = found.plan.isUnfinished ? noRuns : work.replays;
-      this.register.add({ ...work.result, replays }, source);
+      this.register.add({ ...work.result, replays, isPossiblyNew }, source);
     }
   }
 
@@ -315,18 +340,15 @@ export class Triage {
     return comparison;
   }
 
-  /** Returns the stored defects that need a trigger for this failure, the likeliest first. */
   private unmeasuredFor({ found, builds }: Investigation, { given }: Source): StoredDefect[] {
     // A run of one plan does no work on others, so an unfinished one excuses only itself.
     if (given !== undefined || this.isNewInBuild(builds)) return [];
-    const likenessOf = ({ shows }: StoredDefect): number => Number(isAlike(shows, found.failure));
-    return this.stored
-      .filter((stored) => stored.needsTriggerFor(found))
-      .sort((a, b) => likenessOf(b) - likenessOf(a));
+    return lackingTriggers(this.stored, found);
   }
 
   private async isPresent(stored: StoredDefect, isThorough: boolean): Promise<boolean | undefined> {
     const source = this.sourceOf(stored);
+    if (isThorough) this.compared.add(source);
     const logDirectory = `${source.place}-logs`;
     const run = () => this.runsFor(source).stored(stored.plan, stored.shows, { logDirectory });
     const confirm = (one: Counterexample) => this.investigationOf(one, source).confirm();
@@ -344,6 +366,7 @@ export class Triage {
     const resume = async (): Promise<void> => {
       const isDone = stored.isResumed || (isDecisive && stored.shows.trigger !== undefined);
       if (isDone || !(await this.isPresent(stored, true))) return;
+      using _comparing = this.beginComparing(source, stored.shows.title);
       const first = stored.defect!;
       const work = this.investigationOf(first, source, stored.shows.tried);
       try {
@@ -380,7 +403,7 @@ export class Triage {
     if (stored.hasWorsened) register.add(result, source);
     else if (trigger !== undefined || (stored.isUnfinished && !isInDoubt))
       register.update(stored, { ...result, trigger: trigger ?? stored.shows.trigger }, source);
-    else if (isInDoubt && this.options.signal.aborted)
+    else if (isInDoubt && (this.options.signal.aborted || this.clock.msLeft <= 0))
       register.addPending(
         result,
         `could not be compared with the known defects, ${CUT_SHORT}`,
@@ -408,8 +431,13 @@ export class Triage {
   }
 
   private runsFor(source: Origin): Runs {
+    const run: Runner['run'] = async (...given) => {
+      if (this.compared.has(source)) this.clock.assertTimeLeft();
+      return await this.options.executor.run(...given);
+    };
     return new Runs({
       ...this.options,
+      executor: { run },
       needsSameStep: this.options.otherBuild !== undefined,
       hasKnownSymptom: (failure) => this.goesPast({ ...failure, leavesWrongState: false }),
       goesPast: this.goesPast,
@@ -417,8 +445,4 @@ export class Triage {
       onOther: (found) => this.addSecondary(found, source),
     });
   }
-}
-
-function keyOf({ failure, plan }: Counterexample): string {
-  return `${failure.symptom} ${failure.kind.category} ${outlineOf(plan)}`;
 }

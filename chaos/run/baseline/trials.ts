@@ -7,6 +7,7 @@ import { failed, type PropertyResult } from '../../../reports';
 import type { Trial } from '../../../reports/result/changes';
 import { checkIdOf, placeOf } from '../../../reports/result/checkNames';
 import { isRefuted, listedDefectOf, savedPlansOf } from '../../../reports/defects/listedDefects';
+import { doubledIn } from '../../../reports/verdict/known/bounds';
 import { type Side, type Pair, otherSide, trialOf } from '../../plans/triage/sides';
 import { ConcurrencyLimiter, allSettled } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
@@ -306,9 +307,12 @@ export function needsTrial(result: Repeatable): boolean {
 }
 
 /** The triage has given a failure the names of the defect that it repeats. */
-function has(results: readonly PropertyResult[], { signature }: Finding): boolean {
+function has(results: readonly PropertyResult[], { signature, size }: Finding): boolean {
+  const isSame = ({ signature: own, aliases = [], leak }: Finding): boolean =>
+    [own, ...aliases, ...(leak?.otherSignatures ?? [])].includes(signature);
+  // A leak that has more than doubled is another defect.
   return results.some(
-    ({ finding }) => finding?.signature === signature || finding?.aliases?.includes(signature),
+    ({ finding }) => finding && isSame(finding) && doubledIn(size, finding.size) === undefined,
   );
 }
 

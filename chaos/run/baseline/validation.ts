@@ -6,6 +6,7 @@ import { compareRecords } from '../../suites/record/compareRecords';
 import type { Part, Recording, StoredPart, StoredRecord } from '../../suites/record/facts';
 import { partsOf } from '../../suites/record/parts';
 import { rowsPart } from '../../suites/record/parts/rows';
+import { storedPlanOf, withPlansOf } from '../../suites/record/parts/storedPlans';
 import { forEachPart, Recorder } from '../../suites/record/recorder';
 import { mergedRuns } from '../../suites/record/stored/mergedRuns';
 import { resultsOfRecords, type RecordResults } from '../../suites/record/results';
@@ -94,7 +95,7 @@ export async function validateWithRecord(
   options: ValidationOptions,
 ): Promise<Validation> {
   const { profile, signal } = options;
-  const parts = partsOf(options.target, profile);
+  const parts = withPlansOf(baseline, partsOf(options.target, profile));
   await using build = validatedBuild(options.target, signal);
   const target = new Recorder(build, options);
   options.onProgress('making the table');
@@ -138,7 +139,7 @@ export async function validateAndRecord(
     record: new Map(
       parts.map((part): [string, StoredPart] => [
         part.name,
-        mergedRuns(runs.get(part)!, earlier?.get(part.name)),
+        { ...mergedRuns(runs.get(part)!, earlier?.get(part.name)), ...storedPlanOf(part) },
       ]),
     ),
   };

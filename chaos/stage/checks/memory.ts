@@ -5,6 +5,7 @@
  * if the cause of the growth is known: etcd keeps a fixed number of log entries in memory.
  */
 import { defineCheck, findingKinds, findingOf, type Finding } from '../../../models';
+import type { Size } from '../../../models/check';
 import {
   fullWindowBytes,
   isExplainedByWindow,
@@ -128,8 +129,14 @@ export function checkMemberMemory(member: MemberMemoryGrowth): CheckResult {
   };
   if (verdict === 'ok') return passed(check, { counts });
   if (verdict === 'unknown') return inconclusive(check, { counts }, reason);
-  const finding = findingOf(check, { observed: reason, ...cause });
+  const size = sizeOfMemory(peakBytes, curve.at(-1)!.writtenBytes);
+  const finding = findingOf(check, { observed: reason, size, ...cause });
   return failed(check, { counts }, finding, curveLines(curve));
+}
+
+/** The tests write different amounts, and stop early at the cap, so only a ratio is comparable. */
+export function sizeOfMemory(peakBytes: number, writtenBytes: number): Size {
+  return { bytesPerWrittenByte: Number((peakBytes / Math.max(MIB, writtenBytes)).toPrecision(2)) };
 }
 
 function curveLines(curve: readonly MemorySample[]): Counterexample {

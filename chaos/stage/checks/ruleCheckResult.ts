@@ -32,11 +32,19 @@ export interface CheckContext {
 }
 
 export function ruleCheckResult(result: RuleResult, context: CheckContext): CheckResult {
-  const { rule: id, promise: title, violation, reason = '', follows, isSameInAllRuns } = result;
+  const {
+    rule: id,
+    promise: title,
+    violation,
+    reason = '',
+    follows,
+    isSameInAllRuns,
+    partOf,
+  } = result;
   const { name, history, evidence } = context;
   const check = { ...result.check, id, title };
   const sharedFields = {
-    ...(isSameInAllRuns && { promise: id }),
+    ...((isSameInAllRuns || partOf !== undefined) && { promise: partOf ?? id }),
     ...(follows !== undefined && { symptomOf: follows }),
   };
   if (violation === undefined) {

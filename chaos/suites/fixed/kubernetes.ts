@@ -2,7 +2,7 @@
 import { findingKinds } from '../../../models';
 import { prefixEnd, type EtcdClient, type RequestOutcome } from '../../../src/etcd/client';
 import { op, type TxnOutput } from '../../../src/history';
-import { violation, pass, inParallel, noVerdict, watchMark } from '../../stage';
+import { allOf, violation, pass, inParallel, noVerdict, watchMark } from '../../stage';
 import { nthKey } from './filling';
 import { withinResponsiveTime } from './responsiveWait';
 import type { Situation } from '../harness/situation';
@@ -104,18 +104,21 @@ export const watchAfterRaces: Situation = {
       await stage.done(client.range({ key: client.healthKey }));
       return hasArrived();
     });
-    if (isOnTime) {
-      // The last event is a barrier, so every created object must have had its one event by now.
-      const events = listener.of('event').length;
-      const count = RACE_COUNT + 1;
-      if (events === count) return pass({ refused });
-      if (isIndeterminate) return noVerdict('some creates failed');
-      const details = { step: watchMark(), kind: findingKinds.missed };
-      return violation(`${events} events`, `${count}, one for each created object`, details);
-    }
-    const isLate = await stage.becomesTrue(LATE_LIMIT_MS, hasArrived);
+    const isLate = !isOnTime && (await stage.becomesTrue(LATE_LIMIT_MS, hasArrived));
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
-    const actual = isLate ? `the last event after ${seconds} s` : `no event within ${seconds} s`;
-    return violation(actual, `the event within ${EVENT_LIMIT_MS / 1_000} s`, { step: watchMark() });
+    const expected = `the event within ${EVENT_LIMIT_MS / 1_000} s`;
+    const step = watchMark();
+    if (!isOnTime && !isLate) return violation(`no event within ${seconds} s`, expected, { step });
+    const delay = isLate
+      ? violation(`the last event after ${seconds} s`, expected, { step, cause: 'late' })
+      : undefined;
+    // The last event is a barrier, so every created object must have had its one event by now.
+    const events = listener.of('event').length;
+    const count = RACE_COUNT + 1;
+    if (events === count) return delay ?? pass({ refused });
+    if (isIndeterminate) return delay ?? noVerdict('some creates failed');
+    const details = { step, kind: findingKinds.missed };
+    const miss = violation(`${events} events`, `${count}, one for each created object`, details);
+    return allOf([miss, delay])!;
   },
 };

@@ -55,7 +55,7 @@ import { marksOf } from '../../plans/triage/conditions';
 import { factsOfDefect } from '../../plans/triage/defects';
 import type { Result } from '../../plans/triage/investigation';
 import { withAftermathChecks } from '../fixed/resources/aftermath';
-import { checkOf, signatureOf, type Situation } from './situation';
+import { checkOf, signaturesOf, type Situation } from './situation';
 import type { SituationFailure } from './situationRun';
 
 /** The field `situation` of a plan file. CONTRIBUTING.md describes it. */
@@ -382,18 +382,17 @@ function findingOfFailure(
   if (label === undefined) {
     const { kind, traits = [] } = failure;
     const isShared = kind === findingKinds.hang && context.fault === undefined;
-    const signature = signatureOf(saved, { kind, isShared });
-    return findingOf(kind, { ...details, signature, traits: [...traits, INCIDENTAL] });
+    const names = signaturesOf(saved, { kind, isShared });
+    return findingOf(kind, { ...details, ...names, traits: [...traits, INCIDENTAL] });
   }
   const { kind: id, title, category = saved.category, traits } = { ...label, ...section };
   // A defect that shows through the proxy is usually its own, so it gets a kind of its own.
   const [prefix, suffix] = isProxied ? ['proxy-', PROXY_SUFFIX] : ['', ''];
   const own = { ...checkOf(saved), category, ...(id && { kind: prefix + id }) };
   const kind = Object.values(findingKinds).find((one) => one.kind === id) ?? own;
-  const signature = signatureOf(saved, id === undefined ? {} : { kind });
   return findingOf(kind, {
     ...details,
-    signature,
+    ...signaturesOf(saved, id === undefined ? {} : { kind }),
     ...(title && { title: title + suffix }),
     ...(traits && { traits }),
     ...(section?.tests && { breaks: section.tests }),

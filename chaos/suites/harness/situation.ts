@@ -1,5 +1,6 @@
 /** A situation is a short, targeted test on its own cluster, reported as a single check. */
 import { defineCheck, type Check, type CheckDefinition, type Trigger } from '../../../models/check';
+import type { Finding } from '../../../models';
 import { findingKinds } from '../../../models/findingKinds';
 import type { EarlierDefects } from '../../plans/triage/earlier';
 import type { ClusterTest, FailVerdict, TestVerdict } from '../../stage';
@@ -46,10 +47,11 @@ export function checkOf(situation: Situation): Check {
 }
 
 /** Returns the id that groups equal failures. All tests share one id for an ignored compaction. */
-export function signatureOf(
+export function signaturesOf(
   { name }: Situation,
-  { kind, isShared }: Pick<FailVerdict, 'kind' | 'isShared'>,
-): string {
-  if (kind === undefined) return name;
-  return isShared || kind === findingKinds.compactionIgnored ? kind.kind : `${name}:${kind.kind}`;
+  { kind, isShared, cause = kind?.cause }: Pick<FailVerdict, 'kind' | 'isShared' | 'cause'>,
+): Pick<Finding, 'signature' | 'formerSignature'> {
+  const isOfAll = kind !== undefined && (isShared || kind === findingKinds.compactionIgnored);
+  const whole = [isOfAll ? [] : name, kind?.kind ?? []].flat().join(':');
+  return cause ? { signature: `${whole}:${cause}`, formerSignature: whole } : { signature: whole };
 }

@@ -33,7 +33,7 @@ import { PROGRESS } from '../../cluster/targets/flaws';
 import type { UnexpectedExit } from '../../cluster/targets/target';
 import { crashExcerpt, hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause } from '../../time/wait';
-import { checkOf, signatureOf, type Situation } from './situation';
+import { checkOf, signaturesOf, type Situation } from './situation';
 
 export interface SituationFailure extends ProvenFinding {
   /** Whether the offending request got no response. Default false. */
@@ -187,7 +187,7 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Si
   const member = step?.member !== undefined && stage.names.length > 1 ? `${step.member}: ` : '';
   const request = step === undefined ? '' : `${member}${step.text} -> `;
   const finding = findingOf(kind, {
-    signature: signatureOf(situation, failure),
+    ...signaturesOf(situation, failure),
     observed: `${request}${actual}; expected: ${expected}`,
     actual,
     expected,

@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { findingKinds } from '../../../models';
 import type { TargetReport } from '../../../reports';
+import { without } from '../../plans/format/shapes';
 import type { EarlierDefects } from '../../plans/triage/earlier';
 import { usableCores } from '../../time/machine';
 import { kinds } from '../../plans/format/kinds';
@@ -103,8 +104,7 @@ export class Workers implements AsyncDisposable {
   /** Runs a registered situation. If its worker exits, there is no verdict. */
   readonly runSituation: typeof runSituation = async ({ name }, attempt, options) => {
     const { seed, profile = 'etcd', memberCount, directory } = options;
-    const { plans = [], accepted, otherBuild } = options.earlier ?? {};
-    const earlier = { plans, accepted, otherBuild };
+    const earlier = without(options.earlier ?? { plans: [] }, 'onReplays');
     const task = { name, attempt, seed, profile, memberCount, directory, earlier };
     const run = await this.run('situation', task, options);
     if (typeof run !== 'string') return run;

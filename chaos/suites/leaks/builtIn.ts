@@ -8,18 +8,17 @@ import { ClusterSampler, type SamplerOptions } from './clusterSampler';
 import { outcomeOf, type LeakOutcome } from './outcome';
 import { Phases, type Breadth } from './phases';
 import type { Phase, RoundTrip } from './roundTrip';
+import type { SearchLimits } from './search';
 import { Port } from './trips/port';
 import type { Script } from './trips/script';
 import { sequences } from './trips/sequences';
 import { leftWhileCompacted, streamScripts, unreadStreams } from './trips/streams';
 
-export interface LeakScope {
+export interface LeakScope extends SearchLimits {
   readonly scripts: readonly Script[];
   readonly breadth: Breadth;
   /** Returns what runs in place of a round trip at some processes. Default: itself. */
   readonly adapt?: (trip: RoundTrip, processes: readonly Member[]) => readonly RoundTrip[];
-  /** Each proof takes many seconds, so the check stops after this many. */
-  readonly proofsMax: number;
 }
 
 /** One thread and fewer collections make each request cheaper. */
@@ -51,7 +50,7 @@ async function proxyFor(
 /** It replaces all keys, leases and users of the cluster. */
 export async function findLeaks(
   stage: Stage,
-  { scripts, breadth, proofsMax, adapt = (trip) => [trip] }: LeakScope,
+  { scripts, breadth, adapt = (trip) => [trip], ...limits }: LeakScope,
   options: SamplerOptions,
 ): Promise<LeakOutcome> {
   if (stage.cluster.description.target === 'endpoints')
@@ -70,7 +69,7 @@ export async function findLeaks(
     for await (const { trips, share } of phases)
       yield { trips: trips.flatMap((trip) => adapt(trip, processes)), share };
   }
-  const outcome = await outcomeOf(sampler, adapted(), proofsMax);
+  const outcome = await outcomeOf(sampler, adapted(), limits);
   return {
     ...outcome,
     ...coverageOf(phases, outcome),

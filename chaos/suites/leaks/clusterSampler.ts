@@ -3,6 +3,7 @@ import { sum } from '../../../src/base/helpers/lists';
 import { isUnsupported, type EtcdClient } from '../../../src/etcd/client';
 import { Login, type User } from '../../../src/etcd/client/login';
 import type { MemberInfo } from '../../cluster/targets/addresses';
+import { CATCH_UP_ENTRIES, SNAPSHOT_COUNT } from '../../cluster/targets/profiling';
 import { clientOf } from '../../cluster/targets/storeClient';
 import type { Member } from '../../cluster/targets/target';
 import { inParallel, Undecided, type Stage } from '../../stage';
@@ -116,7 +117,11 @@ export class ClusterSampler implements Sampler, Disposable {
     // An unplanned election must not swap the roles that a finding names.
     await this.elect('leader');
     const entries = this.options.hasShortLog ? 0 : await this.logIndex();
-    await stage.sleep(idleMs);
+    // Entries differ in their objects, so a careful measurement first replaces those in the log.
+    // The reference store bounds its log in bytes, so these few would only make that longer.
+    const mayReplace = idleMs > 0 && !stage.isReference;
+    const replacing = mayReplace && this.fillLog(CATCH_UP_ENTRIES + SNAPSHOT_COUNT);
+    await Promise.all([replacing, stage.sleep(idleMs)]);
     const readings = await Promise.all(this.meters.map((read) => read()));
     // The others may rightly keep more for a member that is down.
     if (stage.unexpectedExits.length > 0) throw new Undecided('a member crashed');
@@ -190,13 +195,11 @@ export class ClusterSampler implements Sampler, Disposable {
   }
 
   /** Deleting a missing key adds a log entry, and changes no data. */
-  async fillLog(): Promise<void> {
+  async fillLog(count = LOG_ENTRIES): Promise<void> {
     const { stage, client } = this;
     if (client === undefined || !this.options.hasShortLog) return;
     const key = OWN_KEY;
-    await inParallel(LOG_ENTRIES, CONCURRENCY, () =>
-      stage.retried(() => client.deleteRange({ key })),
-    );
+    await inParallel(count, CONCURRENCY, () => stage.retried(() => client.deleteRange({ key })));
   }
 
   async compact(): Promise<void> {

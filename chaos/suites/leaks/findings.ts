@@ -35,6 +35,8 @@ const ALLOCATIONS_SHOWN = 5;
 const ROUNDS_SHOWN = 3;
 /** In another run, the samples could make a site of this share the largest. */
 const RIVAL_SHARE = 0.5;
+/** A smaller site may be lost in the noise of another run. */
+const MAIN_SHARE = 0.2;
 
 function rounded(amount: number): number {
   return Number(amount.toPrecision(2));
@@ -68,9 +70,7 @@ export function findingOfLeak({ sightings, requestSignatures, isWidespread }: Le
   );
   const allocations = identifying([...byName.values()].map(([earliest]) => earliest!));
   const [head] = allocations;
-  const rivals = allocations.filter(
-    ({ quantity, amount }) => quantity === head!.quantity && amount >= RIVAL_SHARE * head!.amount,
-  );
+  const rivals = largest(allocations, RIVAL_SHARE);
   const [signature = signatureOf(`${first.trip.id}:other`, first), ...otherSignatures] = [
     ...rivals.map(({ name }) => signatureOf(name, first)),
     ...requestSignatures,
@@ -82,9 +82,10 @@ export function findingOfLeak({ sightings, requestSignatures, isWidespread }: Le
     title: titleOf(first),
     observed: [...(head ? [placeOf(head)] : []), growth.join(', ')].join('; '),
     signature,
+    size: Object.fromEntries(entriesOf(first.amounts).map(([one, size]) => [one, rounded(size)])),
     leak: {
-      size: Object.fromEntries(entriesOf(first.amounts).map(([one, size]) => [one, rounded(size)])),
       allocations: allocations.map(({ name }) => name),
+      mainAllocations: largest(allocations, MAIN_SHARE).map(({ name }) => name),
       requests,
       otherSignatures,
     },
@@ -97,6 +98,12 @@ export function findingOfLeak({ sightings, requestSignatures, isWidespread }: Le
     ...first.rounds.slice(-ROUNDS_SHOWN).map(describeRound),
   ];
   return { finding, lines, tripIds: [...new Set(sightings.map(({ trip }) => trip.id))] };
+}
+
+/** Returns the allocations that have at least this share of the first one. */
+function largest(all: readonly Allocation[], share: number): readonly Allocation[] {
+  const [head] = all;
+  return all.filter((one) => one.quantity === head!.quantity && one.amount >= share * head!.amount);
 }
 
 function entriesOf(amounts: Amounts): readonly (readonly [Quantity, number])[] {

@@ -139,7 +139,7 @@ describe('a store with its own API, which keeps 400 bytes for each request', () 
     expect(check('/none', { liveHeap: () => NaN })).rejects.toThrow('liveHeap must return'));
 });
 
-test('a crash hides neither a leak that was proven before it, nor the work that is left', async () => {
+test('a crash hides neither an earlier leak, nor the work that is left', async () => {
   const outcome = await checkFake({ holders: [{ trips: [0] }] });
   jest.spyOn(builtIn, 'findLeaks').mockImplementationOnce(async (stage) => {
     process.kill(stage.cluster.members()[2]!.pid!, 'SIGKILL');

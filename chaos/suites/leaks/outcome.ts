@@ -1,13 +1,13 @@
 /** Turns a search for leaks into findings, or into a pass that says what it could have missed. */
 import { defineCheck, findingKinds } from '../../../models';
+import { median } from '../../../models/memory';
 import { failed, inconclusive, passed, type CheckResult } from '../../../reports';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { Undecided, Unsupported } from '../../stage';
 import { amountText, findingOfLeak, titleOf, type LeakFinding } from './findings';
 import { leaksOf } from './leaks';
-import type { Quantity } from './meters';
 import { isReached, type Phase, type RoundTrip, type Sampler } from './roundTrip';
-import { LeakSearch } from './search';
+import { LeakSearch, type SearchLimits } from './search';
 
 export const leakCheck = defineCheck({
   ...findingKinds.leak,
@@ -32,9 +32,9 @@ const ADVICE =
 export async function outcomeOf(
   sampler: Sampler,
   trips: readonly RoundTrip[] | AsyncIterable<Phase>,
-  proofsMax: number,
+  limits: SearchLimits,
 ): Promise<LeakOutcome> {
-  const search: LeakSearch = new LeakSearch(sampler, proofsMax, (sighting) => {
+  const search: LeakSearch = new LeakSearch(sampler, limits, (sighting) => {
     const { sightings } = leaksOf(search.sightings).findLast(({ sightings: own }) =>
       own.some(({ trip }) => trip === sighting.trip),
     )!;
@@ -78,15 +78,20 @@ export function resultsOf({
   return doubt ? [...failures, inconclusive(rest, {}, doubt)] : failures;
 }
 
-/** Gives the worst limit of the quick round trips, and that of the slow ones. */
+/** Gives the limits of the quick round trips and of the slow ones, as their counts differ much. */
 function describeLimits({ passed: limits, last }: LeakSearch, trips: readonly RoundTrip[]): string {
   const { amounts } = last.readings[0]!;
   const quantities = (['bytes', 'objects', 'anonymous'] as const).filter((one) => one in amounts);
+  const textOf = (own: readonly RoundTrip[], choose: (all: number[]) => number): string[] =>
+    quantities.map((one) =>
+      amountText(one, choose(own.map((trip) => limits.get(trip)![one] ?? 0))),
+    );
   const limitOf = (what: string, isSlow: boolean): readonly string[] => {
     const own = trips.filter(({ proofCount }) => (proofCount !== undefined) === isSlow);
-    const worst = (quantity: Quantity): string =>
-      amountText(quantity, Math.max(...own.map((trip) => limits.get(trip)![quantity] ?? 0)));
-    return own.length > 0 ? [`${quantities.map(worst).join(' or ')} per ${what}`] : [];
+    if (own.length === 0) return [];
+    const [usual, worst] = [textOf(own, median), textOf(own, (all) => Math.max(...all))];
+    const spread = usual[0] === worst[0] ? '' : ` (the median; at worst ${worst[0]})`;
+    return [`${usual.join(' or ')} per ${what}${spread}`];
   };
   const all = [...limitOf('round trip', false), ...limitOf('fault or slow call', true)];
   const text = `a detection limit of ${all.join(', and of ')}`;

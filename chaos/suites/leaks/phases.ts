@@ -24,7 +24,7 @@ import { hasGatewayAt, Ways } from './trips/ways';
 export type Breadth = 'scripts' | 'calls' | 'all';
 
 /** The shares of the time, for the progress. */
-const shares = { plain: 0.45, login: 0.3, largeWithLogin: 0.03, large: 0.22 };
+const shares = { plain: 0.35, proxy: 0.1, login: 0.3, largeWithLogin: 0.03, large: 0.22 };
 /** A store that drops its tokens looks for old ones once a second. */
 const TOKEN_LIFE_MS = 1_000 * (TOKEN_SECONDS + 1.2);
 const keptToken: Amounts = { objects: 4, bytes: 400 };
@@ -70,7 +70,10 @@ export class Phases implements AsyncIterable<Phase> {
     const [slow, quick] = partition(this.variants, isSlow);
     using plain = Ways.of(stage, sampler, this.hasGateway);
     const isAll = this.breadth === 'all';
-    yield { trips: this.tripsOf(quick, plain.all), share: isAll ? shares.plain : 1 };
+    const [ofProxy, ofMembers] = partition(plain.all, ({ role }) => role === 'proxy');
+    yield { trips: this.tripsOf(quick, ofMembers), share: isAll ? shares.plain : 1 };
+    // A leak of the proxy would otherwise make the members repeat their round trips too.
+    yield { trips: this.tripsOf(quick, ofProxy), share: shares.proxy };
     await this.assertKeepsKeys();
     if (!isAll) return;
     const snapshots = slow.filter((variant) => rpcOf(variant) === 'Snapshot');
@@ -209,7 +212,7 @@ function withRejected(usual: readonly Variant[], others: readonly Variant[]): re
   return [...usual, ...others.filter((one) => one.rejection && !taken.includes(keyOf(one)))];
 }
 
-/** A request that is not completed has the served forms of its call in turn, or waits for a lock. */
+/** An unfinished request has the served forms of its call in turn, or waits for a lock. */
 function unfinishedOf(variants: readonly Variant[]): readonly Variant[] {
   const served = variants.filter(({ rejection }) => rejection === undefined);
   const all = [...new Set(served.map(rpcOf))].map((rpc) => {

@@ -56,11 +56,25 @@ export function roundOf(
 
 /** A large drop is no pass either, since what an earlier round had left could hide a leak. */
 export function isQuiet({ changes }: Round, bound: 'noise' | 'limit'): boolean {
-  return changes.every((one) => one.growth <= one[bound] && one.growth >= -2 * one[bound]);
+  // Idle connections close by the dozen, and a leak of them would have hundreds.
+  const dropFactorOf = ({ quantity }: Change): number =>
+    quantity === 'goroutines' || quantity === 'files' ? 10 : 2;
+  return changes.every(
+    (one) => one.growth <= one[bound] && -one.growth <= dropFactorOf(one) * one[bound],
+  );
 }
 
 export function excessesOf({ changes }: Round): readonly Change[] {
   return changes.filter(({ growth, limit }) => growth > limit);
+}
+
+/** Whether something has grown in each of the last two rounds, and has hardly slowed down. */
+export function hasGrownAgain(rounds: readonly Round[], bound: 'noise' | 'limit'): boolean {
+  const [earlier, later] = rounds.slice(-2);
+  return (later?.changes ?? []).some((change, i) => {
+    const { growth } = earlier!.changes[i]!;
+    return Math.min(growth, change.growth) > change[bound] && 2 * change.growth > growth;
+  });
 }
 
 export function totalOf(rounds: readonly Round[]): number {

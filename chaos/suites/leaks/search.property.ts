@@ -19,7 +19,7 @@ test('a leak of one object is named with its round trip, its process, its size a
       const outcome = await checkFake({ seed, holders: [{ trips: [culprit] }] });
       const title = `A follower keeps 160 bytes for each call ${culprit}`;
       expect(outcome.findings).toMatchObject([
-        { finding: { title, signature: 'leak:keep', leak: { size: { bytes: 160, objects: 1 } } } },
+        { finding: { title, signature: 'leak:keep', size: { bytes: 160, objects: 1 } } },
       ]);
       expect(leaksOf(outcome)[0]!.otherSignatures).toEqual([`leak:call${culprit}`]);
       expect(outcome.notices).toEqual([`found a leak: ${title}`]);

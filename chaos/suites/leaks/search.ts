@@ -5,14 +5,28 @@
  * Round trips are repeated in groups, and a group that changes a measurement is halved. A single
  * suspect then gets rounds that double in length, so that a growing map is enlarged in each.
  */
-import { groupBy, sum } from '../../../src/base/helpers/lists';
+import { groupBy, partition, sum } from '../../../src/base/helpers/lists';
 import { MIB } from '../../../src/base/helpers/sizes';
 import { Undecided } from '../../stage';
 import type { Amounts } from './meters';
-import { excessesOf, isQuiet, roundOf, steadyChanges, totalOf } from './rounds';
-import type { Change, Round } from './rounds';
-import { PROOF_COUNT } from './roundTrip';
-import type { Phase, RoundTrip, Sample, Sampler, Work } from './roundTrip';
+import {
+  excessesOf,
+  hasGrownAgain,
+  isQuiet,
+  roundOf,
+  steadyChanges,
+  totalOf,
+  type Change,
+  type Round,
+} from './rounds';
+import {
+  PROOF_COUNT,
+  type Phase,
+  type RoundTrip,
+  type Sample,
+  type Sampler,
+  type Work,
+} from './roundTrip';
 import { explainedSightings, explaining, sightingsOf, type Sighting } from './sightings';
 
 /** This growth in one round proves a leak, since more repetitions could exhaust the machine. */
@@ -23,6 +37,10 @@ const PATIENCE = 16;
 const GROUP_COUNT = 8_000;
 /** A buffer that only a compaction empties would otherwise grow with the length of a round. */
 const COUNT_PER_COMPACTION = 2_000;
+/** A group that neither passes nor keeps growing in this many rounds is split too. */
+const GROUP_ROUNDS_MAX = 4;
+/** An outage leaves the store's buffers in more different states than other round trips do. */
+const OUTAGE_NOISE_SCALE = 4;
 const WARM_UP_SHARE = 0.1;
 /** The second round of a suspect has this share of a proof, which a profile needs to name sites. */
 const NAMING_SHARE = 1 / 15;
@@ -32,6 +50,13 @@ const CLEAR_FACTOR = 4;
 const SIGHTINGS_MAX = 16;
 /** A store frees some things in a periodic task, as etcd does with leases twice a second. */
 const settleMs = { round: 150, proof: 700 };
+
+export interface SearchLimits {
+  /** Each proof takes many seconds, so the search stops after this many. */
+  readonly proofsMax: number;
+  /** Whether a leak is accepted with this size, and so needs no proof. Default: none is. */
+  readonly isAccepted?: ((sighting: Sighting) => boolean) | undefined;
+}
 
 export class LeakSearch {
   readonly sightings: Sighting[] = [];
@@ -45,10 +70,12 @@ export class LeakSearch {
   private doneShare = 0;
   private sharePerTrip = 0;
   private uncompactedCount = 0;
+  /** Growth that has outlasted a wait is not waited for again until its round trip is known. */
+  private lasting: Change[] = [];
 
   constructor(
     private readonly sampler: Sampler,
-    private readonly proofsMax: number,
+    private readonly limits: SearchLimits,
     private readonly onProof: (sighting: Sighting) => void,
   ) {}
 
@@ -60,31 +87,51 @@ export class LeakSearch {
     for (const group of groupsOf(quick)) await this.repeat(workOf(group, WARM_UP_SHARE));
     await this.sampler.compact();
     this.last = await this.sampler.sample(Math.max(settleMs.round, lingersMsOf(quick)));
-    for (const group of groupsOf(trips)) await this.examine(group, 1);
+    // A call that has leaked in an earlier phase would make its whole group run many times.
+    const leaking = this.sightings.map(({ trip }) => trip.id);
+    const [suspects, others] = partition(
+      trips,
+      ({ id, setting }) => !setting && leaking.includes(id),
+    );
+    for (const group of [...groupsOf(others), ...groupBy(suspects, ({ id }) => id).values()])
+      await this.examine(group, 1);
   }
 
-  private async examine(
-    group: readonly RoundTrip[],
-    scale: number,
-    isRepeat = false,
-  ): Promise<void> {
-    if (this.proofCount >= this.proofsMax)
+  private async examine(group: readonly RoundTrip[], scale: number): Promise<void> {
+    if (this.proofCount >= this.limits.proofsMax)
       throw new Undecided('the leak check stopped early, because it had found enough leaks');
     if (group.length === 1) await this.pursue(group[0]!, scale);
     else {
-      const round = await this.round(workOf(group, scale));
-      const isOneCall = group.every(({ id }) => id === group[0]!.id);
-      // What one call may keep must not hide the leak of another.
-      if (isQuiet(round, isOneCall ? 'limit' : 'noise')) this.pass(round);
-      // A buffer that has filled, or a connection that has timed out, does not do so again.
-      else if (!isRepeat && (!isClear(round) || group[0]!.proofCount))
-        return this.examine(group, scale, true);
-      else if (!this.isOfWidespreadLeak(round)) {
-        for (const half of halvesOf(group)) await this.examine(half, scale * factorFor(round));
+      const grown = await this.growthOf(group, scale);
+      if (grown !== undefined && !this.isOfWidespreadLeak(grown)) {
+        for (const half of halvesOf(group)) await this.examine(half, scale * factorFor(grown));
         return;
       }
     }
     this.doneShare += group.length * this.sharePerTrip;
+  }
+
+  /** Passes a group, or returns a round in which it has grown. */
+  private async growthOf(group: readonly RoundTrip[], scale: number): Promise<Round | undefined> {
+    const { id, proofCount, setting } = group[0]!;
+    // What one call may keep must not hide the leak of another.
+    const bound = group.every((trip) => trip.id === id) ? 'limit' : 'noise';
+    const work = workOf(group, scale);
+    const noiseScale = setting ? OUTAGE_NOISE_SCALE : 1;
+    const rounds: Round[] = [];
+    while (rounds.length < GROUP_ROUNDS_MAX) {
+      const round = await this.round(work, noiseScale);
+      rounds.push(round);
+      // A leak adds up over several rounds, and a buffer that fills and empties does not.
+      const allWork = workOf(group, scale * rounds.length);
+      const whole = roundOf(rounds[0]!.before, round.after, allWork, noiseScale * rounds.length);
+      const quiet = [round, whole].find((one) => isQuiet(one, bound));
+      if (quiet !== undefined) return void this.pass(quiet);
+      // A buffer that has filled, or a connection that has timed out, does not do so again.
+      const isCheap = proofCount === undefined;
+      if ((isCheap && isClear(round)) || hasGrownAgain(rounds, bound)) break;
+    }
+    return rounds.at(-1);
   }
 
   private async pursue(trip: RoundTrip, firstScale: number): Promise<void> {
@@ -98,7 +145,7 @@ export class LeakSearch {
       if (isQuiet(round, 'limit')) return this.pass(round);
       rounds.push(round);
       scale *= rounds.length === 1 ? firstFactorOf(round, proofCount) : 2;
-      const explained = rounds.length === 2 ? explainedSightings(rounds, this.sightings) : [];
+      const explained = rounds.length > 1 ? this.knownSightings(rounds) : [];
       if (explained.length > 0) return void this.sightings.push(...explained);
       const steady = steadyChanges(rounds);
       if (trip.isProven && steady.length > 0) return this.prove(rounds, steady);
@@ -115,8 +162,18 @@ export class LeakSearch {
     throw new Undecided(`memory neither levelled off nor grew steadily with each ${trip.what}`);
   }
 
+  /** Returns what has grown in these rounds, if proven or accepted leaks explain all of it. */
+  private knownSightings(rounds: readonly Round[]): readonly Sighting[] {
+    const { sightings: proven, limits } = this;
+    const all = sightingsOf(rounds, excessesOf(rounds.at(-1)!), proven);
+    const isKnown = (one: Sighting): boolean =>
+      explaining(one, proven).length > 0 || limits.isAccepted?.(one) === true;
+    return all.every(isKnown) ? all : [];
+  }
+
   private prove(rounds: readonly Round[], proof: readonly Change[]): void {
     this.proofCount += 1;
+    this.lasting = [];
     for (const sighting of sightingsOf(rounds, proof, this.sightings)) {
       this.sightings.push(sighting);
       this.onProof(sighting);
@@ -139,7 +196,27 @@ export class LeakSearch {
     this.last = await sampler.sample(0);
     if (!isQuiet(roundOf(before, this.last, work, noiseScale), 'noise'))
       await this.settle(Math.max(settleMs.round, lingersMsOf(work.map(({ trip }) => trip))));
+    // The slow round trips send their requests one by one, and leave none behind.
+    const { proofCount, setting } = work[0]!.trip;
+    if (proofCount === undefined || setting) await this.untilIdle(before, noiseScale);
     return roundOf(before, this.last, work, noiseScale);
+  }
+
+  /** A store may go on with a request after its client has left, and keep idle connections. */
+  private async untilIdle(before: Sample, noiseScale: number): Promise<void> {
+    const lingering = (): readonly Change[] =>
+      excessesOf(roundOf(before, this.last, [], 2 * noiseScale)).filter(
+        ({ quantity }) => quantity === 'goroutines' || quantity === 'files',
+      );
+    const isLasting = ({ at, quantity, growth }: Change): boolean =>
+      this.lasting.some(
+        (one) => one.at === at && one.quantity === quantity && growth >= one.growth / 2,
+      );
+    if (lingering().every(isLasting)) return;
+    await this.sampler.untilReleased(performance.now());
+    await this.sampler.compact();
+    await this.settle(settleMs.round);
+    this.lasting.push(...lingering());
   }
 
   private async repeat(work: readonly Work[]): Promise<void> {
@@ -183,7 +260,7 @@ export class LeakSearch {
       for (const { quantity, growth, noise } of changes)
         smallest[quantity] = Math.max(
           smallest[quantity] ?? 0,
-          (Math.max(growth, noise) + noise) / count,
+          (Math.max(Math.abs(growth), noise) + noise) / count,
         );
       this.passed.set(trip, smallest);
     }
@@ -203,10 +280,10 @@ function groupsOf(trips: readonly RoundTrip[]): readonly (readonly RoundTrip[])[
   const numbers = new Map<string, number>();
   let total = 0;
   const groupOf = (trip: RoundTrip): unknown => {
-    const { id, count, setting, isProven, proofCount, allowance } = trip;
+    const { id, count, setting, isProven, proofCount, allowance, lingersMs } = trip;
     if (setting !== undefined) return setting;
     if (isProven) return trip;
-    if (proofCount !== undefined || allowance !== undefined) return id;
+    if (proofCount !== undefined || allowance !== undefined || lingersMs) return id;
     if (!numbers.has(id)) numbers.set(id, Math.floor(total / GROUP_COUNT));
     total += count;
     return numbers.get(id);

@@ -31,11 +31,11 @@ test('many small objects outweigh one large one, and a steady site is not named'
 });
 
 const decoding = ['reflect.New', 'google.golang.org/protobuf/proto.Unmarshal'];
-const handler = 'example.org/pb._KV_Put_Handler /src/rpc.pb.go:9';
+const HANDLER = 'example.org/pb._KV_Put_Handler /src/rpc.pb.go:9';
 
 test.each([
-  ['server.Store.apply', true, [...decoding, handler, 'example.org/server.(*Store).apply.func2']],
-  ['pb._KV_Put_Handler', false, [...decoding, handler]],
+  ['server.Store.apply', true, [...decoding, HANDLER, 'example.org/server.(*Store).apply.func2']],
+  ['pb._KV_Put_Handler', false, [...decoding, HANDLER]],
   ['proto.Unmarshal', false, decoding],
   ['tree.Tree.Add', true, ['context.WithCancel', 'mystore/tree.(*Tree[go.shape.*a/b.C]).Add']],
   [

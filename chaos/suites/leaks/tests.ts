@@ -2,10 +2,12 @@
 import type { Finding } from '../../../models';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';
+import type { EarlierDefects } from '../../plans/triage/earlier';
 import { noVerdict, violation, type Stage } from '../../stage';
 import { withGaugeChecks } from '../fixed/resources/aftermath';
 import type { LongTest } from '../harness/scenario';
 import type { Situation } from '../harness/situation';
+import { acceptedLeaksOn } from './accepted';
 import { findLeaks, generalScope, wholeScope, type LeakScope } from './builtIn';
 import { leakCheck, resultsOf, type LeakOutcome } from './outcome';
 import type { Script } from './trips/script';
@@ -21,8 +23,10 @@ export const clusterOptions: TargetOptions = {
 };
 
 /** A member can rejoin only if it takes etcd's flags, which also shorten its log. */
-function run(stage: Stage, scope: LeakScope): Promise<LeakOutcome> {
-  return findLeaks(stage, scope, { hasShortLog: stage.cluster.capabilities.has('rejoin') });
+async function run(stage: Stage, scope: LeakScope, earlier?: EarlierDefects): Promise<LeakOutcome> {
+  const isAccepted = await acceptedLeaksOn(stage, earlier?.entries);
+  const hasShortLog = stage.cluster.capabilities.has('rejoin');
+  return findLeaks(stage, { ...scope, isAccepted }, { hasShortLog });
 }
 
 export const leakTest: LongTest = {
@@ -31,8 +35,8 @@ export const leakTest: LongTest = {
   needs: ['ownStore'],
   clusterOptions,
   seconds: 150,
-  run: async (stage) => {
-    const outcome = await run(stage, wholeScope);
+  run: async (stage, { earlier }) => {
+    const outcome = await run(stage, wholeScope, earlier);
     stage.notes.push(`The leak check had ${outcome.limits}.`);
     return resultsOf(outcome);
   },
@@ -66,9 +70,9 @@ function situationOf(name: string, scope: LeakScope): Situation {
     category: leakCheck.category,
     trigger: 'client',
     replaysFailures: true,
-    run: async (stage) => {
-      const { findings, counts, limits, doubt } = await run(stage, scope).catch((error: Error) =>
-        afterCrash(stage, error),
+    run: async (stage, { earlier }) => {
+      const { findings, counts, limits, doubt } = await run(stage, scope, earlier).catch(
+        (error: Error) => afterCrash(stage, error),
       );
       const hasCrashed = stage.crashes.length > 0;
       if (findings.length === 0 && !hasCrashed)
@@ -91,6 +95,7 @@ function watchSituation(script: Script, promise: string): Situation {
   const title = 'The gauges of a member did not return to normal after clients left their watches';
   return withGaugeChecks({ ...situation, promise, clusterOptions: alone, seconds: 8 }, 0, {
     title,
+    cause: 'gauges',
   });
 }
 

@@ -7,7 +7,7 @@ import type { TestedStore } from '../../../reports/defects/upstream';
 import { isWithheld } from '../../../reports/verdict/vulnerability';
 import { isFailedRow } from '../../../reports/result/apiRows';
 import type { RecordSummary } from '../../../reports/result/changes';
-import { groupBy } from '../../../src/base/helpers/lists';
+import { groupBy, sum } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
 import {
   compareBuilds,
@@ -85,6 +85,19 @@ async function shareFlags(target: Recorder, baseline: Recorder | StoredRecord): 
   baseline.otherFlags = await target.flags();
 }
 
+/** A pass would otherwise rest on a small part of what the user has stored. */
+function whyMostlyLeftOut(
+  stored: StoredRecord,
+  recorded: ReadonlyMap<Part, Recorded | undefined>,
+): string | undefined {
+  const countOf = (parts: readonly (StoredPart | undefined)[]): number =>
+    sum(parts.map((part) => part?.facts.size ?? 0));
+  const total = countOf([...stored.values()]);
+  const used = countOf([...recorded.values()].map((pair) => pair?.[0]));
+  if (2 * used >= total) return undefined;
+  return `only ${used} of the ${total} stored facts can be compared; use --update-known`;
+}
+
 function topicOf({ fact, cause, direction, field }: Difference): string {
   return [fact.subject, cause, direction, fact.kind === 'metric' && field].join();
 }
@@ -140,6 +153,7 @@ class RecordComparison {
     const advice = isLive ? 'use more --minutes' : 'use --update-known';
     if (omitted.length > 0 && isLive)
       this.doubt ??= `${counted(omitted.length, 'part')} of the record had no time; ${advice}`;
+    if (!isLive) this.doubt ??= whyMostlyLeftOut(baseline, recorded);
     if (facts === 0 && parts.length > 0 && decided.length === 0)
       this.doubt ??= 'no fact was recorded on both builds';
     const upgrade = await target.recorded(UPGRADE);

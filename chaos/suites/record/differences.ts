@@ -1,4 +1,5 @@
 /** Finds where two recordings of a part differ, and says which differences fail a run. */
+import { doubledIn } from '../../../reports/verdict/known/bounds';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { withoutCaller } from '../../stage/checks/crash';
 import {
@@ -102,8 +103,13 @@ function locationsOf(incident: Incident): readonly string[] {
   return [crashLocationOf(incident), ...formerSignatures.map(withoutCaller)];
 }
 
-function hasIncident({ signatures }: StoredPart, incident: Incident): boolean {
-  return locationsOf(incident).some((location) => signatures.includes(location));
+/** A leak that has more than doubled counts as another one. */
+function hasIncident({ signatures, sizes = {} }: StoredPart, incident: Incident): boolean {
+  return locationsOf(incident).some(
+    (location) =>
+      signatures.includes(location) &&
+      doubledIn(incident.finding.size, sizes[location]) === undefined,
+  );
 }
 
 function inIncidents(

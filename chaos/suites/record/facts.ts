@@ -5,6 +5,7 @@
  * stored records. Whoever changes what a part does or observes must rename what that affects.
  */
 import { findingKinds, findingOf } from '../../../models';
+import type { Size } from '../../../models/check';
 import type { ApiTable } from '../../../reports';
 import type { OpenedBuild } from '../../plans/search/openBuild';
 import { crashesIn, crashFinding, crashOf, withoutCaller } from '../../stage/checks/crash';
@@ -86,6 +87,10 @@ export interface StoredPart {
   readonly facts: ReadonlyMap<string, StoredFact>;
   /** The locations of the incidents. */
   readonly signatures: readonly string[];
+  /** The size of each leak among them. Older records have none. */
+  readonly sizes?: Readonly<Record<string, Size>> | undefined;
+  /** For the part of a plan: that plan, as a plan file has it. Older records have none. */
+  readonly plan?: object | undefined;
   /** Why the part ended early, if it did. */
   readonly failure?: string | undefined;
   /** Set for a record of format 1, whose facts have no details. */
@@ -114,6 +119,11 @@ export class Recording implements StoredPart {
 
   get signatures(): readonly string[] {
     return this.incidents.map(crashLocationOf);
+  }
+
+  get sizes(): Readonly<Record<string, Size>> {
+    const measured = this.incidents.filter(({ finding }) => finding.size !== undefined);
+    return Object.fromEntries(measured.map((one) => [crashLocationOf(one), one.finding.size!]));
   }
 
   add(fact: Fact): void {
@@ -174,6 +184,8 @@ export interface Part {
   readonly isAlone?: true;
   /** Returns what can still be compared of a record that has this part under an earlier name. */
   readonly fromOlder?: (record: StoredRecord) => StoredPart | undefined;
+  /** The plan that it runs, if it runs one. A stored record keeps it. */
+  readonly plan?: Plan;
   /** An essential part whose recording this one reads. */
   readonly after?: Part;
   /** @throws Unsupported if the target lacks what the whole part needs. */

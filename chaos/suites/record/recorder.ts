@@ -48,6 +48,8 @@ export class Recorder {
   otherFlags: Seen | undefined;
   /** What is known of that build before this one is recorded. */
   otherRecord: StoredRecord | undefined;
+  /** The cache of the program as it was before the run. */
+  readonly cacheFile: string | undefined;
   private readonly firsts = new Map<string, Promise<Recording>>();
   private ownFlags: Promise<Seen | undefined> | undefined;
   private runCount = 0;
@@ -56,7 +58,9 @@ export class Recorder {
     private readonly build: RecordedBuild,
     private readonly place: BuildOptions & Pick<ValidateOptions, 'onTarget'>,
     private opened?: OpenedBuild | Promise<OpenedBuild>,
-  ) {}
+  ) {
+    this.cacheFile = this.currentCacheFile();
+  }
 
   /** Returns the first recording of a part, and makes it if there is none. */
   first(part: Part): Promise<Recording> {
@@ -68,8 +72,9 @@ export class Recorder {
     return flagsOf({ ...this.place, makeCluster: this.build.makeCluster }, this.otherFlags);
   }
 
-  get cacheFile(): string | undefined {
-    return this.build.cacheFile?.(this.place.profile);
+  /** Whether the program was replaced during the run, so that its facts may be of two builds. */
+  get wasRebuilt(): boolean {
+    return this.currentCacheFile() !== this.cacheFile;
   }
 
   /** Whether a recording has got all the flags that it would get without a comparison. */
@@ -149,6 +154,16 @@ export class Recorder {
       validated: recording.validated,
     };
     return stopped ? Object.assign(new Recording(), stopped) : recording;
+  }
+
+  private currentCacheFile(): string | undefined {
+    try {
+      return this.build.cacheFile?.(this.place.profile);
+    } catch (error) {
+      // The program may be missing for a moment while it is being rebuilt.
+      if (isInternalError(error)) throw error;
+      return undefined;
+    }
   }
 
   private isShared(flag: string): boolean {

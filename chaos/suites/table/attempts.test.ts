@@ -60,11 +60,7 @@ it.each<[string, string, (ctx: RowContext) => Promise<void>]>([
   ['an internal error', 'wrong', () => failing('internal', 'index out of sync')],
   ['a missing feature', 'unsupported', () => failing('unknown', 'sorting is not supported')],
   ['an error in its set-up', 'notTested', (ctx) => ctx.setUp(failing('internal', 'no disk'))],
-  [
-    'a set-up that the store lacks',
-    'unsupported',
-    (ctx) => ctx.setUp(failing('unimplemented', '')),
-  ],
+  ['a set-up that the store lacks', 'notTested', (ctx) => ctx.setUp(failing('unimplemented', ''))],
   ['an event that never comes', 'noResponse', () => Promise.reject(new Late())],
 ])('a row with %s has the result %s', async (_, result, run) => {
   using machine = new VirtualMachine();

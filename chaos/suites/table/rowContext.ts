@@ -162,12 +162,12 @@ export class RowContext {
     return (await this.served(this.client.call(method, message, this.options))).value;
   }
 
-  /** Awaits a request whose failure says nothing about the row, unless the store lacks the call. */
+  /** Awaits a request whose rejection says nothing about the row. */
   setUp<T>(pending: Promise<T>): Promise<T> {
     return pending.catch((error: Error) => {
       const isRejected = error instanceof RequestFailed && error.isRejection;
-      if (!this.isSettingUp || !isRejected || error.isUnsupported || error.reason === 'blocked')
-        throw error;
+      if (!this.isSettingUp || !isRejected || error.reason === 'blocked') throw error;
+      if (error.isUnsupported) throw new LeftOut(`the set-up is unsupported (${error.message})`);
       throw new SetUpFailed(error.message, error.code);
     });
   }

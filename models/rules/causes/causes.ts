@@ -3,7 +3,14 @@
 import type { Operation } from '../../../src/history';
 import { getOrInsert } from '../../lookups';
 import { catalogue, type RuleName } from '../catalogue';
-import { precedes, type RuleResult, type Violation } from '../rule';
+import {
+  causeKeyOf,
+  furtherResult,
+  precedes,
+  violationsOf,
+  type RuleResult,
+  type Violation,
+} from '../rule';
 import type { RuleInput } from '../subject';
 import { SYSTEMATIC_MIN, withoutResponses, type Segments, type Suspect } from './defect';
 import { findRollbacks } from './rollbacks';
@@ -40,11 +47,12 @@ export function attributeFailures(
     (getOrInsert(cache, segments, () => ({}))[name] ??= segments.map(catalogue[name].check));
   const suspects = new Map<RuleResult, Suspect>();
   for (const { name, results } of entries) {
-    for (const [i, result] of results.entries()) {
-      const { check, violation } = result;
+    for (const result of results) {
+      const { check, rule: id, violation } = result;
       if (violation === undefined || name === undefined) continue;
-      const recheck = (segments: Segments) => merge(runEntry(name, segments), i).violation;
-      suspects.set(result, { check, violation, recheck });
+      const recheck = (segments: Segments) =>
+        violationFor(result, results, resultsFor(result, runEntry(name, segments)));
+      suspects.set(result, { check, id, violation, recheck });
     }
   }
   if (suspects.size + models.length === 0) return { attributed: entries, models: new Map() };
@@ -56,13 +64,16 @@ export function attributeFailures(
   const { attributions, extras } = attribute(investigator.run(), allResults, loss);
   const rewritten = entries.map(({ name, results }) => ({
     name,
-    results: results.map((result, i): RuleResult => {
+    results: results.flatMap((result): RuleResult | [] => {
       const attribution = attributions.get(result.rule);
       if (attribution === undefined) return result;
       // A rule may have failed only because data loss reused revisions, so rerun it per segment.
       const isSymptom = !result.onLoss && loss?.symptoms.includes(suspects.get(result)!);
-      const rerun = isSymptom && 'follows' in attribution && merge(runEntry(name!, segments), i);
-      if (rerun && rerun.verdict !== 'fail') return rerun;
+      const rerun =
+        isSymptom &&
+        'follows' in attribution &&
+        merge(resultsFor(result, runEntry(name!, segments)));
+      if (rerun && rerun.verdict !== 'fail') return result.partOf === undefined ? rerun : [];
       return { ...result, verdict: 'fail', ...attribution };
     }),
   }));
@@ -70,9 +81,29 @@ export function attributeFailures(
   return { attributed: [...rewritten, ...extraEntries], models: attributions };
 }
 
+function resultsFor(
+  { check }: RuleResult,
+  bySegment: readonly (readonly RuleResult[])[],
+): readonly RuleResult[] {
+  return bySegment.flat().filter((result) => result.check.id === check.id);
+}
+
+/** A repair may uncover a cause that no result has yet. The first result of the rule takes that. */
+function violationFor(
+  own: RuleResult,
+  all: readonly RuleResult[],
+  rechecked: readonly RuleResult[],
+): Violation | undefined {
+  const found = rechecked.flatMap(violationsOf);
+  const keyOf = (violation: Violation): string => causeKeyOf(own, violation);
+  const same = found.find((one) => keyOf(one) === keyOf(own.violation!));
+  if (same !== undefined || own.partOf !== undefined) return same;
+  const taken = all.flatMap((one) => (one.partOf === own.rule ? keyOf(one.violation!) : []));
+  return found.find((one) => !taken.includes(keyOf(one)));
+}
+
 /** Merges a rule's results on all history segments; a failure wins, then an inconclusive one. */
-function merge(bySegment: readonly (readonly RuleResult[])[], at: number): RuleResult {
-  const results = bySegment.map((entry) => entry[at]!);
+function merge(results: readonly RuleResult[]): RuleResult {
   const worst =
     results.find(({ verdict }) => verdict === 'fail') ??
     results.find(({ verdict, looked }) => verdict === 'unknown' && looked > 0) ??
@@ -129,22 +160,31 @@ function attribute(causes: readonly RootCause[], results: readonly RuleResult[],
     const { proof: violation, checks, symptoms } = cause;
     // A check that passed, because later writes hid the data loss, can also report that loss.
     const canReportCause = (id: string): boolean => (ownerOf(id) ?? loss) === cause;
-    let leader = checks.find(canReportCause) ?? symptoms[0]?.check.id;
+    let leader = checks.find(canReportCause) ?? (symptoms[0] && idOf(symptoms[0]));
     if (leader === undefined) {
       const check =
         checks.flatMap((id) => suspects.find(hasId(id))?.check ?? [])[0] ??
         (results.find(({ rule }) => checks.includes(rule)) ?? results[0]!).check;
-      const number = extras.filter((entry) => entry.check === check).length + 2;
-      leader = `${check.id}-${number}`;
-      const names = { check, rule: leader, promise: `${check.title} (${number})` };
-      extras.push({ ...names, verdict: 'fail', looked: 1, violation });
+      const isFurther = (one: RuleResult): boolean =>
+        one.check.id === check.id && one.rule !== check.id;
+      const extra = furtherResult(
+        check,
+        [...results, ...extras].filter(isFurther).length + 2,
+        violation,
+      );
+      extras.push(extra);
+      leader = extra.rule;
     }
-    for (const { check } of symptoms) attributions.set(check.id, { follows: leader });
+    for (const symptom of symptoms) attributions.set(idOf(symptom), { follows: leader });
     attributions.set(leader, { violation });
   }
   return { attributions, extras };
 }
 
 function hasId(id: string): (suspect: Suspect) => boolean {
-  return ({ check }) => check.id === id;
+  return (suspect) => idOf(suspect) === id;
+}
+
+function idOf({ check, id = check.id }: Suspect): string {
+  return id;
 }

@@ -22,6 +22,8 @@ export interface Proof extends Violation {
 /** A failed check, which can be rerun once a defect's effects are removed from the history. */
 export interface Suspect {
   readonly check: Check;
+  /** The id of its result, of which a check has one for each cause. Default: that of the check. */
+  readonly id?: string;
   readonly violation: Violation;
   /** Returns the violation on these segments; undefined if the check no longer fails. */
   recheck(segments: Segments): Violation | undefined;

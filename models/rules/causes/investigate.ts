@@ -82,7 +82,7 @@ const detectors: readonly Detector[] = [
   ...contentDetectors,
 ];
 
-/** Maximum number of wrong responses to remove from the history when isolating one defect. */
+/** How often wrong responses are removed from the history to isolate one defect, at most. */
 const REMOVALS_MAX = 12;
 
 export class Investigator {
@@ -113,16 +113,16 @@ export class Investigator {
   /** Removes a defect from the history. Failed checks that now pass count as its symptoms. */
   apply(defect: ProvenDefect): RootCause {
     const { proof, checks, repaired } = defect;
-    let cause = this.causes.find((other) => other.proof.kind.kind === proof.kind.kind);
+    let cause = this.causes.find((other) => isSameCause(other.proof, proof));
     if (cause === undefined)
       this.causes.push((cause = { proof: this.checked(defect), checks, symptoms: [] }));
     this.segments = repaired;
     for (const [suspect, current] of this.failing) {
       // The check that found the defect may keep failing, if the defect occurred more than once.
-      const isOwn = checks.includes(suspect.check.id) && current.kind.kind === proof.kind.kind;
+      const isOwn = checks.includes(suspect.check.id) && isSameCause(current, proof);
       const remaining = suspect.recheck(repaired);
       const next = remaining && proofOf(suspect, remaining);
-      const isSame = isOwn && !suspect.minimize && next?.kind.kind === proof.kind.kind;
+      const isSame = isOwn && !suspect.minimize && next !== undefined && isSameCause(next, proof);
       if (next === undefined || (isSame && current === proof)) this.close(suspect, cause);
       else this.failing.set(suspect, next);
     }
@@ -166,11 +166,12 @@ export class Investigator {
     const removed = new Set<number>();
     let repaired = this.segments;
     let remaining: Violation | undefined = proof;
-    while (this.failing.size > 0 && removed.size < REMOVALS_MAX) {
+    for (let count = 0; this.failing.size > 0 && count < REMOVALS_MAX; count++) {
       const culprit = operationOf(remaining);
       if (culprit === undefined || removed.has(culprit.id)) break;
-      removed.add(culprit.id);
-      repaired = repaired.map((part) => withoutResponses(part, ({ id }) => id === culprit.id));
+      const ids = new Set([culprit, ...(remaining?.alike ?? [])].map(({ id }) => id));
+      for (const id of ids) removed.add(id);
+      repaired = repaired.map((part) => withoutResponses(part, ({ id }) => ids.has(id)));
       remaining = suspect.recheck(repaired);
     }
     const sameCulprit = [...this.failing]
@@ -210,6 +211,10 @@ function withoutDoubtfulReads(
   if (segments.some((part) => new ValueProofs(part).hasMissedWrite)) return causes;
   revisions.symptoms.push(...reads.flatMap(({ symptoms }) => symptoms));
   return causes.filter((cause) => !reads.includes(cause));
+}
+
+function isSameCause({ kind: one }: Proof, { kind: other }: Proof): boolean {
+  return one.kind === other.kind && one.cause === other.cause;
 }
 
 function proofOf({ check }: Suspect, violation: Violation): Proof {

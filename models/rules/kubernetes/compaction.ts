@@ -11,7 +11,7 @@ import type {
   TxnOutput,
   WatchLog,
 } from '../../../src/history';
-import type { FindingKind } from '../../check';
+import { causeOfKind, type FindingKind } from '../../check';
 import { findingKinds } from '../../findingKinds';
 import { isCurrentGet } from '../rangeOptions';
 import { isDeclinedCompaction } from '../responseShape';
@@ -21,12 +21,13 @@ import {
   opName,
   precedes,
   ruleResult,
+  withCause,
   type RuleResult,
   type Violation,
 } from '../rule';
 import { blameWatch } from '../watchLines';
 import type { ObjectLedger } from './ledger';
-import { findMalformedList, findSnapshotMismatch } from './lists';
+import { findMalformedList, findSnapshotMismatch, findWrongTotal } from './lists';
 import { COMPACTION_KEY, type ObjectView } from './requests';
 
 const rule = defineRule({
@@ -38,6 +39,10 @@ const rule = defineRule({
   needsLuck: true,
 });
 
+const wrongCount = causeOfKind(rule.check, 'count', {
+  failureTitle: 'A list at an old revision had a wrong count of its objects',
+  category: 'api',
+});
 const twoCompactors: FindingKind = {
   kind: 'compactors',
   category: 'api',
@@ -100,15 +105,16 @@ export function checkCompaction(
   const pastReads = ledger.views.filter(isPast);
   const checked = rounds.length + pastReads.length;
   const versionReads = operations.flatMap((op) => versionReadOf(op) ?? []);
-  const violation =
-    firstResult(
-      pastReads,
-      (view) => findMalformedList(view) ?? findSnapshotMismatch(view, ledger)?.violation,
-    ) ??
-    findWrongRound(rounds) ??
-    findDecrease(rounds, [...rounds, ...versionReads]) ??
-    firstResult(watches, (log) => findSkippedRound(log, rounds));
-  return ruleResult(rule, checked, violation, 'nothing was compacted');
+  const violations = [
+    ...pastReads.flatMap((view) => [
+      findMalformedList(view) ?? findSnapshotMismatch(view, ledger)?.violation,
+      withCause(wrongCount, findWrongTotal(view)),
+    ]),
+    ...wrongRounds(rounds),
+    findDecrease(rounds, [...rounds, ...versionReads]),
+    firstResult(watches, (log) => findSkippedRound(log, rounds)),
+  ];
+  return ruleResult(rule, checked, violations, 'nothing was compacted');
 }
 
 /** Finds a response that shows an older version of the compaction key than an earlier write set. */
@@ -145,23 +151,19 @@ function findSkippedRound(log: WatchLog, rounds: readonly CompactAttempt[]): Vio
   return { ...blameWatch(message, log, operation), kind: findingKinds.missed };
 }
 
-function findWrongRound(rounds: readonly CompactAttempt[]): Violation | undefined {
+function wrongRounds(rounds: readonly CompactAttempt[]): readonly Violation[] {
   const winners = new Map<number, Operation>();
-  for (const { operation, version, succeeded, shown } of rounds) {
+  const kind = rounds.some(({ succeeded }) => succeeded) ? undefined : declined;
+  return rounds.flatMap(({ operation, version, succeeded, shown }): Violation | [] => {
     const attempt = `${opName(operation)} compared the version with ${version}`;
     if (!succeeded) {
-      if (shown !== version) continue;
-      const violation = blame(
-        `${attempt} and failed, although the key had that version`,
-        operation,
-      );
-      return rounds.some((round) => round.succeeded) ? violation : { ...violation, kind: declined };
+      const message = `${attempt} and failed, although the key had that version`;
+      return shown === version ? { ...blame(message, operation), ...(kind && { kind }) } : [];
     }
     const other = winners.get(version);
     winners.set(version, operation);
-    if (other === undefined) continue;
+    if (other === undefined) return [];
     const message = `${attempt} and succeeded, although ${opName(other)} also succeeded with it`;
-    return { message, operations: [other, operation], culprit: operation, kind: twoCompactors };
-  }
-  return undefined;
+    return { ...blame(message, other, operation), kind: twoCompactors };
+  });
 }

@@ -8,10 +8,19 @@
 
 import { groupBy } from '../../../src/base/helpers/lists';
 import type { TxnInput, TxnOutput } from '../../../src/history';
+import { causeOfKind, type FindingKind } from '../../check';
 import { isCurrentGet } from '../rangeOptions';
-import { blame, checkEach, defineRule, opName, type RuleResult, type Violation } from '../rule';
+import {
+  blame,
+  defineRule,
+  indeterminate,
+  opName,
+  ruleResult,
+  type RuleResult,
+  type Violation,
+} from '../rule';
 import { checkSingleKeys, wrongGuard } from '../singleKeys';
-import { contradicts, describeLedgerChange, type ObjectLedger } from './ledger';
+import { contradicts, describeLedgerChange, type LedgerChange, type ObjectLedger } from './ledger';
 import type { ObjectWrite } from './requests';
 
 const rule = defineRule({
@@ -19,6 +28,27 @@ const rule = defineRule({
   title: 'A conditional write succeeds only if its object has the expected revision',
   ...wrongGuard,
 });
+
+const causes = {
+  lostUpdate: causeOfKind(wrongGuard, 'lost-update', {
+    failureTitle: 'A guarded write replaced a change that its client had not seen',
+  }),
+  revival: causeOfKind(wrongGuard, 'update-of-a-missing-object', {
+    failureTitle: 'A guarded update of an object that did not exist succeeded',
+  }),
+  emptyDeletion: causeOfKind(wrongGuard, 'deletion-of-a-missing-object', {
+    failureTitle: 'A guarded deletion of an object that did not exist succeeded',
+    category: 'api',
+  }),
+  refusal: causeOfKind(wrongGuard, 'needless-conflict', {
+    failureTitle: 'A guarded write failed although its condition held',
+    category: 'api',
+  }),
+  oldHeader: causeOfKind(wrongGuard, 'revision-of-a-conflict', {
+    failureTitle: 'A guarded write failed at a revision at which its condition still held',
+    category: 'api',
+  }),
+};
 
 export function checkGuards(ledger: ObjectLedger): RuleResult {
   const guarded = ledger.writes.filter(({ guard, outcome }) => {
@@ -29,16 +59,47 @@ export function checkGuards(ledger: ObjectLedger): RuleResult {
     guarded.filter(({ outcome }) => outcome === 'done'),
     identityOf,
   );
-  const result = checkEach(rule, guarded, 'no guarded write got a response', (write) =>
-    write.outcome === 'refused'
-      ? (checkFailure(write) ?? checkConflictRevision(write, successes.get(identityOf(write))?.[0]))
-      : checkSuccess(write, ledger, winners),
-  );
+  const violations = guarded.flatMap((write): Violation | [] => {
+    if (write.outcome === 'refused')
+      return (
+        checkFailure(write) ??
+        checkConflictRevision(write, successes.get(identityOf(write))?.[0]) ??
+        []
+      );
+    const violation = checkSuccess(write, ledger, winners);
+    return violation ? { ...violation, kind: causeOfSuccess(write, ledger) } : [];
+  });
   // The ledger explains a violation better, but only a search finds them all.
-  const { violation } = result.violation
-    ? result
-    : checkSingleKeys(ledger.writes.map(({ operation }) => operation));
-  return violation ? { ...result, verdict: 'fail', violation } : result;
+  const explained = new Set(violations.map(({ culprit }) => culprit));
+  const rest = ledger.writes.map(({ operation }) =>
+    explained.has(operation) ? indeterminate(operation) : operation,
+  );
+  const isWorst = violations.some(({ kind }) => kind === causes.lostUpdate);
+  const searched = isWorst ? undefined : checkSingleKeys(rest).violation;
+  return ruleResult(
+    rule,
+    guarded.length,
+    [...violations, searched],
+    'no guarded write got a response',
+  );
+}
+
+/** A write that should have failed destroys data only if there was an object that it replaced. */
+function causeOfSuccess(
+  { key, value, rev, guard, operation }: ObjectWrite,
+  ledger: ObjectLedger,
+): FindingKind {
+  // A deletion that deleted nothing has the revision of an earlier write.
+  const isOfOthers = (change: LedgerChange): boolean => change.operation !== operation;
+  const before = [rev, rev - 1]
+    .map((at) => ledger.changes.last(key, at))
+    .find((one) => one && isOfOthers(one));
+  if (
+    guard === 0 ||
+    (before !== undefined && before.value !== null && !ledger.mayBeGone(before, operation.return))
+  )
+    return causes.lostUpdate;
+  return value === null ? causes.emptyDeletion : causes.revival;
 }
 
 function identityOf({ guard, key }: ObjectWrite): string {
@@ -59,7 +120,8 @@ function checkFailure(write: ObjectWrite): Violation | undefined {
   if (shown === undefined || !('kvs' in shown)) return undefined;
   const mod = shown.kvs[0]?.mod ?? 0;
   if (mod !== guard) return undefined;
-  return blame(`${describe(write)}, and failed although that condition held`, operation);
+  const message = `${describe(write)}, and failed although that condition held`;
+  return { ...blame(message, operation), kind: causes.refusal };
 }
 
 /** Since 1.38, the watch cache retries with its object of that revision. It can do without one. */
@@ -70,7 +132,7 @@ function checkConflictRevision(write: ObjectWrite, winner?: ObjectWrite): Violat
   const message =
     `${describe(write)}, and failed at revision ${rev}, ` +
     `although the object first changed at revision ${winner.rev}`;
-  return { message, operations: [winner.operation, operation], culprit: operation };
+  return { ...blame(message, winner.operation, operation), kind: causes.oldHeader };
 }
 
 function checkSuccess(

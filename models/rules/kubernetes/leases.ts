@@ -11,7 +11,6 @@ import { CLOCK_DRIFT } from '../../etcd/lease';
 import { lifetimeMsMax, NANOSECONDS_PER_MS } from '../leases';
 import {
   blame,
-  checkEach,
   defineRule,
   excusedIfLive,
   opName,
@@ -51,11 +50,11 @@ export function checkObjectLeases(ledger: ObjectLedger, input: RuleInput): RuleR
   });
   const endTimes = deletionTimesOf(input.watches ?? []);
   const early = firstResult(leased, (put) => findEarlyExpiry(put, ledger, endTimes));
-  if (early !== undefined) return ruleResult(rule, leased.length, early);
   const shown = lastShown(leased, ledger);
-  const expiry = checkEach(rule, leased, 'no object was written with a lease', (put) =>
-    findLateExpiry(put, ledger, input, shown.get(put)),
-  );
+  const late = firstResult(leased, (put) => findLateExpiry(put, ledger, input, shown.get(put)));
+  if (early !== undefined)
+    return ruleResult(rule, leased.length, input.isInUse ? early : [early, late]);
+  const expiry = ruleResult(rule, leased.length, late, 'no object was written with a lease');
   return excusedIfLive(input.isInUse, expiry, 'etcd sets no limit for lease expiry');
 }
 

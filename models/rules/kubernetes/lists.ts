@@ -2,7 +2,16 @@
 
 import { groupBy } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
-import { blame, checkEach, defineRule, ruleResult, type RuleResult, type Violation } from '../rule';
+import { causeOfKind } from '../../check';
+import {
+  blame,
+  checkEach,
+  defineRule,
+  ruleResult,
+  withCause,
+  type RuleResult,
+  type Violation,
+} from '../rule';
 import { contradicts, describeLedgerChange, type LedgerChange, type ObjectLedger } from './ledger';
 import { nameOfView, viewCoversKey, type ObjectView } from './requests';
 import { findingKinds } from '../../findingKinds';
@@ -21,6 +30,20 @@ const durableRule = defineRule({
   ...findingKinds.incomplete,
   onLoss: 'counts',
 });
+const causes = {
+  objects: causeOfKind(pagesRule.check, 'objects'),
+  shape: causeOfKind(pagesRule.check, 'order-or-limit', {
+    failureTitle: 'A list had objects out of order, or beyond its range or limit',
+  }),
+  count: causeOfKind(pagesRule.check, 'count', {
+    failureTitle: 'A list had a wrong count of its objects',
+    category: 'api',
+  }),
+  streams: causeOfKind(pagesRule.check, 'streams', {
+    failureTitle: 'Every streamed list was rejected, and not as unimplemented',
+    category: 'api',
+  }),
+};
 const NO_LISTS = 'no list succeeded';
 /** Any gRPC code but those of a lost request, and of a revision that is gone. */
 const REJECTION = /^(?!unavailable|deadlineExceeded|cancelled|outOfRange)\w+:/;
@@ -34,13 +57,18 @@ export function checkPages(
 ): RuleResult {
   const views = ledger.views.filter((view) => !mayBeCompacted(view));
   const nextPages = continuations(ledger.views);
-  const findMismatch = (view: ObjectView): Violation | undefined =>
-    findMalformedList(view) ??
-    wrongCount(view, nextPages) ??
-    findSnapshotMismatch(view, ledger)?.violation;
-  const result = checkEach(pagesRule, views, NO_LISTS, findMismatch);
-  if (result.verdict !== 'ok') return result;
-  return ruleResult(pagesRule, views.length, findRejectedStreams(operations));
+  const violations = views.flatMap((view) => [
+    withCause(causes.shape, findMalformedList(view)),
+    withCause(causes.count, findWrongTotal(view) ?? wrongCount(view, nextPages)),
+    withCause(causes.objects, findSnapshotMismatch(view, ledger)?.violation),
+  ]);
+  const rejections = views.length > 0 ? findRejectedStreams(operations) : undefined;
+  return ruleResult(
+    pagesRule,
+    views.length,
+    [...violations, withCause(causes.streams, rejections)],
+    NO_LISTS,
+  );
 }
 
 /** A fault can fail any list, so a stream counts only if its client's next request was served. */
@@ -71,7 +99,7 @@ function violationOf(view: ObjectView, why: string, earlier?: ObjectView): Viola
 /** Finds a list response that is inconsistent in itself. */
 export function findMalformedList(view: ObjectView): Violation | undefined {
   const { key, end, limit, output } = view;
-  const { kvs, count, more } = output;
+  const { kvs } = output;
   if (limit > 0 && kvs.length > limit) {
     return violationOf(view, `has ${kvs.length} objects, but the limit was ${limit}`);
   }
@@ -86,6 +114,13 @@ export function findMalformedList(view: ObjectView): Violation | undefined {
     }
     before = kv.key;
   }
+  return undefined;
+}
+
+/** Finds a list response whose count does not fit its objects. */
+export function findWrongTotal(view: ObjectView): Violation | undefined {
+  const { limit, output } = view;
+  const { kvs, count, more } = output;
   if (count === undefined) return undefined;
   if (count < kvs.length) return violationOf(view, `counts ${count} objects but has ${kvs.length}`);
   // The count includes the keys that a filter omits.

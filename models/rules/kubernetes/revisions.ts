@@ -31,8 +31,8 @@ export function checkObjectRevisions(
 ): RuleResult {
   const headers = checkClusterRevisions(operations.filter(hasHeader), faults);
   const older = headers.violation && { ...headers.violation, kind: findingKinds.revisionsBack };
-  const violation = older ?? findWrongHeader(ledger) ?? findConflict(ledger) ?? findShared(ledger);
-  return ruleResult(rule, headers.looked, violation, 'no response carried a revision');
+  const wrong = findWrongHeader(ledger) ?? findConflict(ledger) ?? findShared(ledger);
+  return ruleResult(rule, headers.looked, [older, wrong], 'no response carried a revision');
 }
 
 /** Reports a write whose header revision is not the object's new mod revision. */

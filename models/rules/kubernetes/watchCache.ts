@@ -15,8 +15,16 @@ import {
   type WatchLog,
   type WatchResponse,
 } from '../../../src/history';
-import { traitsOfWatchLog } from '../missingPrevious';
-import { defineRule, excusedIfLive, ruleResult, type RuleResult, type Violation } from '../rule';
+import { missingPrevious, traitsOfWatchLog } from '../missingPrevious';
+import {
+  causeKeyOf,
+  defineRule,
+  type Rule,
+  excusedIfLive,
+  ruleResult,
+  type RuleResult,
+  type Violation,
+} from '../rule';
 import type { RuleInput } from '../subject';
 import { absentFrom, eventName, eventsOf } from '../watchExpectations';
 import { blameWatch, watchName } from '../watchLines';
@@ -67,7 +75,7 @@ interface Problem {
   readonly lines?: readonly string[];
 }
 
-type WatchTest = (log: WatchLog) => Problem | undefined;
+type WatchTest = (log: WatchLog) => Problem | undefined | readonly (Problem | undefined)[];
 
 /** `compactedBefore` gives the highest revision that may have been compacted before a time. */
 export function checkWatchCache(
@@ -79,26 +87,45 @@ export function checkWatchCache(
   const listBefore = listFinder(ledger);
   const events = sum(logs.map((log) => eventsOf(log).length));
   const progress = sum(logs.map((log) => log.responses.filter((one) => one.isProgress).length));
-  const gap = firstProblem(
-    logs,
-    (log) => findDisorder(log) ?? findSkipped(log, ledger, listBefore(log)),
+  const gaps = problemsIn(listWatchRule, logs, (log) => [
+    ...disordersIn(log),
+    findSkipped(log, ledger, listBefore(log)),
+  ]);
+  const wrongPrevious = problemsIn(eventsRule, logs, (log) =>
+    checkPrevValues(log, ledger, compactedBefore),
   );
-  const wrongPrevious = firstProblem(logs, (log) => checkPrevValues(log, ledger, compactedBefore));
   const open = logs.filter(({ name }) => facts.openWatches?.includes(name));
-  const late = gap ?? firstProblem(open, (log) => findStalled(log, ledger, facts.readUpTo ?? 0));
-  const listWatch = ruleResult(listWatchRule, events, late, NO_EVENTS);
+  const stalled = (log: WatchLog) =>
+    findSkipped(log, ledger, listBefore(log))
+      ? undefined
+      : findStalled(log, ledger, facts.readUpTo ?? 0);
+  const late = isInUse && gaps.length > 0 ? [] : problemsIn(listWatchRule, open, stalled);
+  const listWatch = ruleResult(listWatchRule, events, [...gaps, ...late], NO_EVENTS);
   return [
-    excusedIfLive(isInUse && !gap, listWatch, 'etcd sets no limit for the delay of a watch'),
-    ruleResult(progressRule, progress, firstProblem(logs, findLateEvent), NO_PROGRESS),
-    ruleResult(progressOrderRule, progress, firstProblem(logs, findOldProgress), NO_PROGRESS),
+    excusedIfLive(
+      isInUse && gaps.length === 0,
+      listWatch,
+      'etcd sets no limit for the delay of a watch',
+    ),
+    ruleResult(progressRule, progress, problemsIn(progressRule, logs, findLateEvent), NO_PROGRESS),
+    ruleResult(
+      progressOrderRule,
+      progress,
+      problemsIn(progressOrderRule, logs, findOldProgress),
+      NO_PROGRESS,
+    ),
     ruleResult(eventsRule, events, wrongPrevious, NO_EVENTS),
   ];
 }
 
-function firstProblem(logs: readonly WatchLog[], check: WatchTest): Violation | undefined {
-  for (const log of logs) {
-    const problem = check(log);
-    if (problem === undefined) continue;
+/** Returns the first violation of each cause. */
+function problemsIn(rule: Rule, logs: readonly WatchLog[], check: WatchTest): readonly Violation[] {
+  const all = logs.flatMap((log) =>
+    [check(log)].flat().flatMap((problem) => (problem ? { log, problem } : [])),
+  );
+  const byCause = groupBy(all, ({ problem }) => causeKeyOf(rule, problem));
+  return [...byCause.values()].map(([first]) => {
+    const { log, problem } = first!;
     const { why, responses, kind, traits, operations = [], lines = [] } = problem;
     const shown = { ...log, responses: log.responses.slice(0, responses) };
     const violation = blameWatch(`${watchName(log)} ${why}`, shown, ...operations);
@@ -108,39 +135,38 @@ function firstProblem(logs: readonly WatchLog[], check: WatchTest): Violation | 
       ...(traits && { traits }),
       lines: [...violation.lines!, ...lines],
     };
-  }
-  return undefined;
+  });
 }
 
-function findDisorder({ request, responses }: WatchLog): Problem | undefined {
+function disordersIn({ request, responses }: WatchLog): readonly Problem[] {
   const { revision = 0 } = request;
   const { split, unasked, duplicates, wrongStart, disorder } = findingKinds;
+  const problems = new Map<FindingKind, Problem>();
   const seen = new Set<string>();
   let last = revision - 1;
   let before: WatchResponse | undefined;
   for (const [i, response] of responses.entries()) {
-    const problem = (kind: FindingKind, why: string): Problem => ({ why, responses: i + 1, kind });
+    const add = (kind: FindingKind, why: string): unknown =>
+      problems.has(kind) || problems.set(kind, { why, responses: i + 1, kind });
     const [earliest] = response.events;
     const isContinued = earliest !== undefined && before?.events.at(-1)?.rev === earliest.rev;
     const isSplit = isContinued && !before!.isFragment;
-    if (isSplit && !seen.has(`${earliest.rev} ${earliest.key}`)) {
-      return problem(split, `shows revision ${earliest.rev} in two responses`);
-    }
+    if (isSplit && !seen.has(`${earliest.rev} ${earliest.key}`))
+      add(split, `shows revision ${earliest.rev} in two responses`);
     if (earliest !== undefined) before = response;
     for (const event of response.events) {
       const { key, rev } = event;
       const identity = `${rev} ${key}`;
-      if (!covers(request, key)) return problem(unasked, `shows ${key}, which it did not request`);
-      if (seen.has(identity)) return problem(duplicates, `shows ${eventName(event)} twice`);
-      if (rev < revision)
-        return problem(wrongStart, `from revision ${revision} shows ${eventName(event)}`);
-      if (rev < last)
-        return problem(disorder, `shows ${eventName(event)} after one at revision ${last}`);
+      if (!covers(request, key)) add(unasked, `shows ${key}, which it did not request`);
+      else if (seen.has(identity)) add(duplicates, `shows ${eventName(event)} twice`);
+      else if (rev < revision)
+        add(wrongStart, `from revision ${revision} shows ${eventName(event)}`);
+      else if (rev < last) add(disorder, `shows ${eventName(event)} after one at revision ${last}`);
+      else last = rev;
       seen.add(identity);
-      last = event.rev;
     }
   }
-  return undefined;
+  return [...problems.values()];
 }
 
 /** Finds a change that the watch skipped, or that its list had already missed. */
@@ -229,26 +255,28 @@ function checkPrevValues(
   log: WatchLog,
   ledger: ObjectLedger,
   compactedBefore: (time: number) => number,
-): Problem | undefined {
-  if (log.request.prevKv !== true) return undefined;
+): readonly Problem[] {
+  if (log.request.prevKv !== true) return [];
+  const problems = new Map<FindingKind, Problem>();
   for (const [i, { events, time = 0 }] of log.responses.entries()) {
     for (const event of events) {
       // A store reads an event's previous value at send time, when it may already be compacted.
       if (compactedBefore(time) >= event.rev) continue;
       const why = prevValueError(event, ledger, time);
       if (why === undefined) continue;
-      const before = ledger.changes.last(event.key, event.rev - 1);
-      const kind = event.isCreate === true ? findingKinds.creations : findingKinds.previous;
-      return {
+      const ofPrevious = event.prev ? findingKinds.previous : missingPrevious;
+      const kind = event.isCreate === true ? findingKinds.creations : ofPrevious;
+      if (problems.has(kind)) continue;
+      problems.set(kind, {
         why: `shows ${eventName(event)} ${why}`,
         responses: i + 1,
         kind,
-        ...(!event.isCreate && !event.prev && { traits: traitsOfWatchLog(log) }),
-        ...proofOf(before),
-      };
+        ...(kind === missingPrevious && { traits: traitsOfWatchLog(log) }),
+        ...proofOf(ledger.changes.last(event.key, event.rev - 1)),
+      });
     }
   }
-  return undefined;
+  return [...problems.values()];
 }
 
 function prevValueError(event: WatchEvent, ledger: ObjectLedger, time: number): string | undefined {

@@ -10,7 +10,8 @@ import type { Finding } from '../../../models/check';
 import { separateCauses, type RootCause } from '../diagnose';
 import { failuresOf, type DiagnosisInput } from '../failures';
 import { isRefuted, listedNamesOf } from '../../defects/listedDefects';
-import { acceptingNames, currentName, isEtcd } from '../../defects/upstream';
+import { currentName, isEtcd } from '../../defects/upstream';
+import { excessOver } from './bounds';
 import { storedSignature, type KnownFailure } from './knownLines';
 import { readKnownFile } from './knownFile';
 import { namesOfEntry } from './knownNames';
@@ -43,6 +44,22 @@ export interface Match {
   readonly reason: Excuse['reason'];
   /** Whether the run shows that its build lacks the defect with that name. */
   readonly isRefuted: boolean;
+  /** How the finding exceeds the bounds of the entry, if it does. */
+  readonly excess?: string | undefined;
+  /** Whether the entry accepts more than one would that was written for this finding today. */
+  readonly isWide?: boolean;
+}
+
+/** Whether a match accepts its result, unless the entry has expired. */
+export function isFitting({ isRefuted, excess }: Match): boolean {
+  return !isRefuted && excess === undefined;
+}
+
+function isWide(entry: KnownFailure, name: string, finding: Finding | undefined): boolean {
+  if (finding === undefined || finding.crash || !namesOfEntry(entry).includes(name)) return false;
+  if (entry.release !== undefined || entry.size !== undefined) return false;
+  const isCurrentName = name === finding.signature || finding.aliases?.includes(name);
+  return finding.size !== undefined || (!isCurrentName && formerNamesOf(finding).includes(name));
 }
 
 /** The names by which known.yaml can refer to a defect, its signature first. */
@@ -54,7 +71,7 @@ export function namesOf({
 }: RootCause): readonly string[] {
   const otherSignatures = properties.flatMap((one) => (one.finding ? ownNames(one.finding) : []));
   // A crash that only resembles an upstream issue may be a new defect, so it gets no issue id.
-  const issues = finding.crash === undefined && upstream ? acceptingNames(upstream) : [];
+  const issues = finding.crash === undefined && upstream ? [upstream.id] : [];
   return [
     ...new Set([signature, finding.signature, ...otherSignatures, ...issues].map(storedSignature)),
   ];
@@ -164,11 +181,17 @@ export function defectNamesIn(
     for (const result of cause.properties) names.set(result, causeNames);
     for (const one of cause.symptoms) {
       const { finding, upstream } = failures.get(one)!;
-      const issue = upstream === undefined || upstream.condition ? [] : acceptingNames(upstream);
+      const issue = upstream === undefined || upstream.condition ? [] : [upstream.id];
       names.set(one, [...ownNames(finding), ...issue, ...(finding.crash ? [] : causeNames)]);
     }
   }
   return names;
+}
+
+/** Returns the match by which a failure is accepted only because an entry is too wide. */
+export function wideMatchIn(matches: readonly Match[], today: string): Match | undefined {
+  const accepting = matches.filter((match) => isFitting(match) && isCurrent(match.entry, today));
+  return accepting.every((match) => match.isWide) ? accepting[0] : undefined;
 }
 
 /** Returns the entries that name each result of a report without marks. */
@@ -182,13 +205,21 @@ export function matchesIn(
     ...(mayBeTorn(cause.finding, cause.places) ? ['torn'] : []),
   ]);
   const matchesOf = (property: PropertyResult): readonly Match[] => {
-    const { signature, aliases } = property.finding ?? {};
+    const { finding } = property;
+    const { signature, aliases } = finding ?? {};
     const target = targetNameIn(property, report);
     const entries = entriesFor(known, { property, names: names.get(property) ?? [], target });
     return entries.map(({ entry, name }) => {
       const isAlias = name !== signature && aliases?.includes(name);
       const reason = entry.release ? 'release' : isAlias ? 'trigger' : 'entry';
-      return { entry, name, reason, isRefuted: isRefuted(name, report, property.target) };
+      return {
+        entry,
+        name,
+        reason,
+        isRefuted: isRefuted(name, report, property.target),
+        excess: excessOver(entry, name, finding),
+        isWide: isWide(entry, name, finding),
+      };
     });
   };
   return new Map(report.properties.map((property) => [property, matchesOf(property)]));

@@ -14,6 +14,7 @@ import {
   type YAMLError,
   type YAMLMap,
 } from 'yaml';
+import type { Size } from '../../../models/check';
 import { sum } from '../../../src/base/helpers/lists';
 import { entryFields, KNOWN_BYTES_MAX, KnownFailuresError, type KnownFailure } from './knownLines';
 import { canonicalName } from './knownNames';
@@ -104,7 +105,7 @@ function explanationOf({ code, message }: YAMLError, line = ''): string {
 }
 
 function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Reject): KnownFailure {
-  const entry: Record<string, string | readonly string[]> = {};
+  const entry: Record<string, string | readonly string[] | Size> = {};
   for (const { key, value: rawValue } of map.items) {
     // Earlier versions called a check a promise.
     const name = String(key) === 'promise' ? 'check' : String(key);
@@ -114,7 +115,11 @@ function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Rej
     }
     if (name in entry) reject(key, `keys must be unique, but the entry has "${name}" twice`);
     const value = resolved(rawValue);
-    if (name === 'also' || name === 'facts') {
+    if (name === 'size') {
+      entry[name] = sizeIn(value) ?? reject(key, 'size must have amounts, such as { bytes: 430 }');
+      continue;
+    }
+    if (name === 'also' || name === 'facts' || name === 'allocations') {
       const items = isSeq(value) ? value.items.map(resolved) : [undefined];
       if (!items.every(isScalar)) reject(key, `${name} must be a list, such as [a, b]`);
       const texts = items.map((item) => String(item).trim());
@@ -138,8 +143,17 @@ function entryOf(map: YAMLMap, resolved: (node: unknown) => unknown, reject: Rej
   if (missing.length > 0) {
     reject(map, `the entry has no ${missing.join(' and no ')}; it should look like ${EXAMPLE}`);
   }
+  if (subject !== 'finding' && ('size' in entry || 'allocations' in entry))
+    reject(map, 'only an entry with a "finding" field can have a size or allocations');
   const { check, ...rest } = entry;
   return { ...rest, ...(check && { promise: check }) } as KnownFailure;
+}
+
+function sizeIn(node: unknown): Size | undefined {
+  if (!isMap(node) || node.items.length === 0) return undefined;
+  const amounts = node.items.map(({ key, value }) => [String(key), Number(String(value))] as const);
+  const isValid = amounts.every(([, amount]) => amount > 0 && amount < Infinity);
+  return isValid ? Object.fromEntries(amounts) : undefined;
 }
 
 function hintForEmpty(name: string, value: Scalar | null): string {

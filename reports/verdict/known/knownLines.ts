@@ -1,8 +1,9 @@
 /** Formats the known.yaml entries that reports suggest and `--update-known` adds. */
 import { crc32 } from 'node:zlib';
 
-import type { Finding } from '../../../models/check';
+import type { Finding, Size } from '../../../models/check';
 import { findingKinds } from '../../../models/findingKinds';
+import { largestOf } from './bounds';
 
 /** An entry of known.yaml. It names a finding, a check or a release. A bare id may be either. */
 export interface KnownFailure {
@@ -12,6 +13,10 @@ export interface KnownFailure {
   readonly also?: readonly string[] | undefined;
   /** For a change of the record: the checksums of the facts that it accepts. Default: any. */
   readonly facts?: readonly string[] | undefined;
+  /** For a leak or for memory: the measured size, of which it accepts twice. Default: any. */
+  readonly size?: Size | undefined;
+  /** For a leak: the functions in which it may be allocated. Default: any. */
+  readonly allocations?: readonly string[] | undefined;
   /** A release such as `etcd 3.7.5`, whose listed defects it accepts. */
   readonly release?: string;
   /** The id of a check, as in `result.json`; `*` matches any text. Its key is `check`. */
@@ -36,6 +41,8 @@ export const entryFields = [
   'target',
   'also',
   'facts',
+  'size',
+  'allocations',
 ] as const;
 
 /** The types of known.yaml. They have their own file so that they do not depend on `yaml`. */
@@ -77,7 +84,7 @@ export function reasonFor(finding: Finding): string {
   return `${findingKinds.crash.failureTitle}${place === undefined ? '' : ` in ${place}`}`;
 }
 
-function yamlScalar(text: string): string {
+export function yamlScalar(text: string): string {
   return /^\w(?:[\w./#+@:-]*\w)?$/.test(text) ? text : JSON.stringify(text);
 }
 
@@ -85,16 +92,26 @@ function yamlScalar(text: string): string {
 export function joinedEntry(all: readonly KnownFailure[]) {
   const [, ...also] = new Set(all.flatMap((one) => [one.finding!, ...(one.also ?? [])]));
   const facts = [...new Set(all.flatMap((one) => one.facts ?? []))];
-  const entry = all[0] && { ...all[0], also, facts };
+  const size = largestOf(all.map((one) => one.size));
+  const allocations = [...new Set(all.flatMap((one) => one.allocations ?? []))];
+  const entry = all[0] && { ...all[0], also, facts, ...(size && { size, allocations }) };
   return { entry, knownYaml: entry ? [knownLine(entry)] : [] };
 }
 
-export function knownLine(entry: KnownFailure): string {
-  const values = { ...entry, check: entry.promise };
-  const fields = entryFields.flatMap((name) => {
+/** Returns each field of an entry as `name: value`. */
+export function fieldsOf(entry: Partial<KnownFailure>): readonly string[] {
+  const amounts = Object.entries(entry.size ?? {}).map((pair) => pair.join(': '));
+  const values = { ...entry, check: entry.promise, size: amounts.sort() };
+  return entryFields.flatMap((name) => {
     const { [name]: value = [] } = values;
     if (typeof value === 'string') return `${name}: ${yamlScalar(value)}`;
-    return value.length === 0 ? [] : `${name}: [${value.map(yamlScalar).join(', ')}]`;
+    if (value.length === 0) return [];
+    return name === 'size'
+      ? `size: { ${value.join(', ')} }`
+      : `${name}: [${value.map(yamlScalar).join(', ')}]`;
   });
-  return `- { ${fields.join(', ')} }`;
+}
+
+export function knownLine(entry: KnownFailure): string {
+  return `- { ${fieldsOf(entry).join(', ')} }`;
 }

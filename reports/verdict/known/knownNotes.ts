@@ -1,11 +1,14 @@
 /** Tells the user which entries of known.yaml have expired, match nothing, or are not needed. */
+import { groupBy } from '../../../src/base/helpers/lists';
 import { listed } from '../../../src/base/helpers/words';
 import type { PropertyResult } from '../../result/runReport';
 import {
   describeExpiry,
   isCurrent,
+  isFitting,
   isForTarget,
   targetNameIn,
+  wideMatchIn,
   type KnownFailure,
   type MarkableReport,
   type Match,
@@ -31,8 +34,12 @@ export function notesOn(
   const unseen = unused.flatMap((entry) => (whyUnmatchable(entry) ? [] : (entry.finding ?? [])));
   return [
     ...[...matches].flatMap(([result, own]) =>
-      own.flatMap((match) => noteOn(match, result, today) ?? []),
+      // An entry that was exceeded needs no note once a later one accepts the new size.
+      own
+        .filter(({ excess }) => excess === undefined || !own.some(isFitting))
+        .flatMap((match) => noteOn(match, result, today) ?? []),
     ),
+    ...wideNotes(matches, today),
     ...unmatchableNotes(unused),
     ...unused.flatMap(({ finding, promise }) =>
       promise && !finding ? `known failure ${promise} matches no check of this run` : [],
@@ -42,7 +49,7 @@ export function notesOn(
 }
 
 function noteOn(
-  { entry, name, isRefuted }: Match,
+  { entry, name, isRefuted, excess }: Match,
   result: PropertyResult,
   today: string,
 ): string | undefined {
@@ -56,11 +63,29 @@ function noteOn(
     return `${id} passed: remove its known failure entry, unless the failure depends on timing`;
   if (verdict !== 'fail') return undefined;
   if (!isCurrent(entry, today)) return describeExpiry(entry);
+  if (excess !== undefined) return `the known failure ${name} no longer applies, because ${excess}`;
   if (!finding?.crash || !/^requests\b[^*]*$|-\d+$/.test(entry.promise ?? '')) return undefined;
   return (
     `the known failure ${name} matches crashes by the order in which they are found, so it ` +
     'can hide a new one: delete it, and run with --update-known'
   );
+}
+
+function wideNotes(
+  matches: ReadonlyMap<PropertyResult, readonly Match[]>,
+  today: string,
+): readonly string[] {
+  const accepted = [...matches].flatMap(([{ finding }, own]) => {
+    const match = wideMatchIn(own, today);
+    return match ? { name: match.name, title: finding!.title } : [];
+  });
+  return [...groupBy(accepted, ({ name }) => name)].map(([name, own]) => {
+    const titles = [...new Set(own.map(({ title }) => `"${title}"`))];
+    return (
+      `warning: the known failure ${name} would also accept worse defects; narrow it with ` +
+      `--update-known. It has accepted ${listed(titles, Infinity)}`
+    );
+  });
 }
 
 export function unmatchableNotes(entries: readonly KnownFailure[]): readonly string[] {

@@ -2,8 +2,9 @@
  * Adds the findings of a run to the text of known.yaml.
  *
  * The file belongs to its users: it is edited in place, so comments, order, layout and reasons are
- * preserved. No entry is removed, because one run does not reach every defect. No entry is
- * extended, because the expiry date exists to make someone review the failure again.
+ * preserved. No entry is removed, because one run does not reach every defect, but one that is
+ * too wide is narrowed. No entry is extended,
+ * because the expiry date exists to make someone review the failure again.
  */
 import { isSeq } from 'yaml';
 
@@ -17,6 +18,7 @@ import { parseKnownFailures, type MarkableReport, type KnownFailure } from './kn
 import { readKnownFile } from './knownFile';
 import { knownLine, expiryDateFrom } from './knownLines';
 import { namesOfEntry } from './knownNames';
+import { narrowed } from './narrowing';
 
 export interface KnownUpdate {
   readonly text: string;
@@ -38,7 +40,9 @@ export function updateKnown(
   acceptsRelease = true,
 ): KnownUpdate {
   const runs = [input].flat();
-  const messages: string[] = [];
+  const narrowing = narrowed(text, runs, today);
+  const messages = [...narrowing.messages];
+  text = withEntries(narrowing.text, narrowing.added);
   for (const run of runs) text = withFindings(text, run, today, messages);
   if (acceptsRelease) for (const run of runs) text = withRelease(text, run, today, messages);
   return { text, messages };

@@ -80,7 +80,8 @@ async function run(_: unknown, typed: NightlyOptions, command: Command): Promise
     throw error;
   }
   using task = startTask('stopping; the night will be reported as inconclusive');
-  const night = new Night({ options, settings, folder, known: known?.path, task });
+  const hasChosenLimit = command.getOptionValueSource('minutes') !== 'default';
+  const night = new Night({ options, settings, folder, known: known?.path, hasChosenLimit, task });
   await night.run();
   task.progress.clear();
   const { paths, newVerdict: verdict, message } = await report(night.gaps, folder, options, known);
@@ -88,6 +89,8 @@ async function run(_: unknown, typed: NightlyOptions, command: Command): Promise
     folder.accept(settings.build);
   if (options.json) printJson({ verdict, message, paths });
   else process.stdout.write(nightsSummary(paths));
+  if (verdict === 'unknown' && !task.signal.aborted)
+    task.print('Remove the reasons above, or allow more time with --minutes, and run it again.');
   task.print(`page: ${paths['index.html']}`);
   process.exitCode = exitCodeOf(verdict, task.signal.aborted);
 }

@@ -132,6 +132,8 @@ async function run(_: unknown, options: Options): Promise<void> {
       '--html FILE shows the facts of each change. --known FILE --update-known accepts them.',
     );
   const verdict = overallVerdict(report.properties);
+  if (verdict === 'unknown' && !signal.aborted)
+    printWarning('Remove that reason and run again, or choose other rows with --only.');
   process.exitCode = signal.aborted ? exitCodes.interrupted : exitCodeOf(verdict);
 }
 

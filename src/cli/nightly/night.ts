@@ -47,6 +47,8 @@ export interface NightContext {
   readonly settings: NightSettings;
   readonly folder: NightsFolder;
   readonly known: string | undefined;
+  /** Whether the user has given `--minutes`. */
+  readonly hasChosenLimit: boolean;
   readonly task: Task;
 }
 
@@ -151,14 +153,18 @@ export class Night {
       flags: { ...flags, minutes: Math.min(FIXED_TESTS_MINUTES, this.minutesLeft(0.5)) },
       secondsMax: this.timeLeft(0.5)! + GRACE_SECONDS,
     });
-    // After the search, it can take many runs to tell whether a failure repeats a known race.
+    // A limit that the user has chosen also gives the comparison of failures more time.
     const minutes = this.minutesLeft(1);
     const hasVerdict = await this.store({
       title: 'the tests with faults',
       log: 'log',
       command: 'chaos',
       operands: ['explore', 'crashes', 'kill', 'partition', 'rolling', 'membership'],
-      flags: { ...flags, 'search-minutes': Math.min(searchMinutes, minutes), minutes },
+      flags: {
+        ...flags,
+        'search-minutes': Math.min(searchMinutes, minutes),
+        minutes: this.context.hasChosenLimit ? minutes : undefined,
+      },
       secondsMax: this.timeLeft()! + GRACE_SECONDS,
     });
     // A first build that gets no verdict, as with a misspelled flag, would block every later night.

@@ -163,22 +163,25 @@ export class RawClient implements Disposable {
     };
     let onResponse!: () => void;
     const hasText = new Promise<void>((resolve) => (onResponse = resolve));
-    const read = (texts: readonly string[]): void => {
-      call.messages = [];
-      for (const text of texts.filter(Boolean)) readInto(call, rpc, text);
-    };
     const isUnary = rpc.methodKind === 'unary';
+    let readLength = 0;
+    // Each chunk comes with all the text so far, which for a snapshot has megabytes.
+    const readUpTo = (text: string, length: number): void => {
+      const unread = text.slice(readLength, length);
+      readLength = Math.max(readLength, length);
+      for (const one of isUnary ? [unread] : unread.split('\n')) if (one) readInto(call, rpc, one);
+    };
     const onText = (text: string, status: number): void => {
       onResponse();
       call.http = { status, text };
-      read(isUnary ? [] : text.split('\n').slice(0, -1));
+      if (!isUnary) readUpTo(text, text.lastIndexOf('\n') + 1);
     };
     const isSecure = urlAt('/', url, tls).protocol === 'https:';
     const agent = (this.agent ??= new (isSecure ? SecureAgent : Agent)({ keepAlive: true }));
     const options = { tls, agent, timeoutMs, headers, body, onText, signal: stop.signal };
     const path = gatewayPath(rpc.name) ?? `${rpc.parent.name}/${rpc.name}`.toLowerCase();
     const ended = sendHttp(urlAt(`/v3/${path}`, url, tls), options).then(
-      ({ text }) => read(isUnary ? [text] : text.split('\n')),
+      ({ text }) => readUpTo(text, text.length),
       (error: Error) => {
         const code = error instanceof HttpTimeout ? Status.DEADLINE_EXCEEDED : Status.UNAVAILABLE;
         if (!stop.signal.aborted) call.error = failure(code, error.message, true);

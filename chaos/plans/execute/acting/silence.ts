@@ -156,7 +156,7 @@ function describeParty(party: Party): string {
   return descriptions[party] ?? `a client of ${party} reads nothing`;
 }
 
-/** The traits identify a hang even if its plan is not shrunk, and shrinking begins with the step. */
+/** The traits identify a hang even in an unshrunk plan, and shrinking begins with the step. */
 function blockedBy(party: Party, step: SilenceStep): Pick<Failure, 'traits' | 'request'> {
   const chores = (step.chores ?? []).map(({ f }) => `blocked beside ${f}`);
   return { traits: [`blocked by ${party}`, ...chores], request: { ...step, of: [party] } };

@@ -75,7 +75,7 @@ export class WatchAudit {
     const trait = this.excesses.get(id);
     if (trait !== undefined) {
       const [title, actual] = excesses[trait];
-      const details = { step, kind: excessResponse, title, traits: [trait] };
+      const details = { step, kind: excessResponse, title, cause: trait, traits: [trait] };
       return violation(actual, 'no such response', details);
     }
     const { responses = [] } = this.watches.get(id) ?? {};

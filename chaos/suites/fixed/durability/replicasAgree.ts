@@ -2,10 +2,12 @@
 import { findingKinds, type FindingKind } from '../../../../models';
 import { prefixEnd } from '../../../../src/etcd/client';
 import {
+  allOf,
   violation,
   pass,
   suspiciousVerdict,
   noVerdict,
+  type FailVerdict,
   type TestVerdict,
   type Stage,
 } from '../../../stage';
@@ -31,15 +33,19 @@ export async function checkReplicasAgree(
   const { revision } = await stage.retried(put);
   const difference = await findDifference(stage, { revision, limitMs: 20_000 });
   const verdict = difference && verdictOf(difference);
-  if (verdict?.verdict === 'fail') return verdict;
+  // Members that differ only in a revision may have lost keys as well.
+  const isOfRevision = difference?.type === 'revisions' || difference?.type === 'compaction';
+  if (verdict?.verdict === 'fail' && !isOfRevision) return verdict;
   const missing = await missingKeys(stage, written, difference === undefined);
+  if (verdict?.verdict === 'fail') return allOf([missing, verdict])!;
   return missing ?? verdict ?? pass({ revisions: revision });
 }
 
 function verdictOf({ type, text, lines = [] }: Difference): TestVerdict {
   if (type === 'unread') return noVerdict(text);
   if (type === 'stuck') return suspiciousVerdict(text);
-  const details = type === 'compaction' ? { kind: compactionMismatch } : { traits: [type] };
+  const cause = type === 'revisions' ? type : undefined;
+  const details = type === 'compaction' ? { kind: compactionMismatch } : { traits: [type], cause };
   const expected = `the same ${type === 'revisions' ? 'revision' : 'data'} at every member`;
   return violation([text, ...lines.slice(0, 3)].join('; '), expected, details);
 }
@@ -49,7 +55,7 @@ async function missingKeys(
   stage: Stage,
   { prefix, count }: FillOptions,
   hashesMatch: boolean,
-): Promise<TestVerdict | undefined> {
+): Promise<FailVerdict | undefined> {
   const range = { key: prefix, end: prefixEnd(prefix) };
   const reads = await Promise.all(
     stage.names.map((_, endpoint) => stage.retried(() => stage.client.range(range, { endpoint }))),
@@ -61,7 +67,8 @@ async function missingKeys(
   const [step] = shortReads;
   if (step === undefined) {
     const long = reads.find((read) => sizeOf(read) > count);
-    const details = { step: long, title: 'A member returned more keys than were written' };
+    const title = 'A member returned more keys than were written';
+    const details = { step: long, title, cause: 'extra-keys' };
     return long && violation(`${sizeOf(long)} keys`, `${count} keys`, details);
   }
   const isLost = hashesMatch && shortReads.length === reads.length;

@@ -1,5 +1,6 @@
 /** Scripted lease tests: paused leaders and leader changes. */
 import {
+  allOf,
   violation,
   pass,
   suspiciousVerdict,
@@ -97,7 +98,8 @@ const remainingTtlTest: Situation = {
     const { client, cluster, names, random } = stage;
     const ttlSeconds = 60 + random.integer(100);
     const { id } = await grant(stage, 'leased', { ttlSeconds });
-    let failure: FailVerdict | undefined;
+    let gone: FailVerdict | undefined;
+    let tooLong: FailVerdict | undefined;
     let answers = 0;
     let moves = 0;
     await using pollers = new Background(stage, { count: 3 * names.length }, async (i) => {
@@ -108,16 +110,17 @@ const remainingTtlTest: Situation = {
       const seconds = step.value.ttlSeconds;
       if (seconds >= 0 && seconds <= 2 * ttlSeconds) return;
       const expected = `at most ${ttlSeconds} s plus one election timeout`;
-      failure ??= violation(`${seconds} s left`, expected, { step });
+      if (seconds < 0) gone ??= violation(`${seconds} s left`, expected, { step });
+      else tooLong ??= violation(`${seconds} s left`, expected, { step, cause: 'too-long' });
     });
-    for (let i = 0; i < 12 && names.length > 1 && failure === undefined; i += 1) {
+    for (let i = 0; i < 12 && names.length > 1 && gone === undefined; i += 1) {
       const { leader, followers } = await stage.roles();
       const { memberId } = await cluster.status(names[random.pick(followers)]!);
       if ((await client.moveLeader(memberId, { endpoint: leader })).type === 'ok') moves += 1;
       await stage.sleep(100);
     }
     await pollers.stop();
-    return failure ?? pass({ answers, 'changes of the leader': moves });
+    return allOf([gone, tooLong]) ?? pass({ answers, 'changes of the leader': moves });
   },
 };
 

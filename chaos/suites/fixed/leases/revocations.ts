@@ -1,8 +1,10 @@
 /** Tests that a lease is gone on every member once its revocation has been acknowledged. */
 import { checkLeases } from '../../../../models/rules/leases';
+import { violationsOf } from '../../../../models/rules/rule';
 import { isUnsupported } from '../../../../src/etcd/client';
-import { op, type OutputOf } from '../../../../src/history';
+import { op, type Operation, type OutputOf } from '../../../../src/history';
 import {
+  allOf,
   inParallel,
   pass,
   suspiciousVerdict,
@@ -72,13 +74,15 @@ async function revokeMany(stage: Stage): Promise<TestVerdict> {
 
 function seenAfterRevocation({ recorder }: Stage): FailVerdict | undefined {
   const results = checkLeases(recorder.history().operations);
-  const sight = results.find(({ rule }) => rule === 'lease-revoked')!.violation?.operations.at(-1);
-  if (sight === undefined) return undefined;
+  const sights = violationsOf(results.find(({ rule }) => rule === 'lease-revoked')!);
+  return allOf(sights.map(({ operations }) => failureAt(operations.at(-1)!)));
+}
+
+function failureAt(sight: Operation): FailVerdict {
   const step: StepMark = ({ id }) => id === sight.id;
   if (sight.f !== 'leaseKeepAlive') return violation('the key still exists', 'no key', { step });
-  // A kind of its own would change the signature by which known.yaml files accept this failure.
   const title = 'A member renewed a lease after its revocation was acknowledged';
-  const details = { step, title, traits: ['renewal after revocation'] };
+  const details = { step, title, cause: 'renewal', traits: ['renewal after revocation'] };
   const { ttlSeconds } = sight.output as OutputOf<'leaseKeepAlive'>;
   return violation(`renewed for ${ttlSeconds} s`, 'no such lease', details);
 }

@@ -8,7 +8,7 @@ import { ElectionService, LockService } from '../../../../src/api';
 import type { EtcdClient } from '../../../../src/etcd/client';
 import { op, type Operation } from '../../../../src/history';
 import type { Random } from '../../../time/random';
-import { violation, pass, noVerdict, type TestVerdict } from '../../../stage';
+import { allOf, violation, pass, noVerdict, type TestVerdict } from '../../../stage';
 import { pause } from '../../../time/wait';
 import { Background } from '../../../stage/background';
 import type { Situation } from '../../harness/situation';
@@ -147,8 +147,14 @@ export class LockUser {
 export function checkLockUsers(users: readonly LockUser[], counts = {}): TestVerdict {
   const operations = users.flatMap((user) => user.operations).sort((a, b) => a.call - b.call);
   const results = checkFencing(operations);
-  const failure = results.find(({ verdict }) => verdict === 'fail');
-  if (failure !== undefined) return violation(failure.violation!.message, failure.promise);
+  // Wrong fencing tokens are milder than two holders, which the first rule is about.
+  const failure = allOf(
+    results.map(
+      ({ violation: found, promise, rule }, i) =>
+        found && violation(found.message, promise, { cause: i > 0 ? rule : undefined }),
+    ),
+  );
+  if (failure !== undefined) return failure;
   const inconclusive = results.find(({ verdict }) => verdict === 'unknown');
   if (inconclusive !== undefined) return noVerdict(inconclusive.reason!);
   return pass({ acquired: results[0]!.looked, writes: results[2]!.looked, ...counts });

@@ -1,6 +1,6 @@
 /** Compresses months of operation into seconds: many leaders, compactions and id wraparounds. */
 import { findingKinds, type FindingKind } from '../../../../models';
-import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../../stage';
+import { allOf, violation, pass, noVerdict, type FailVerdict, type Stage } from '../../../stage';
 import { shortLog } from '../../../cluster/targets/makeTarget';
 import { nthKey } from '../filling';
 import { grant, readValue } from '../leases/leasedKeys';
@@ -102,14 +102,15 @@ const RESTARTS = 3;
 /** Enough leases to overflow the 8-bit counter that follows the timestamp in etcd's ids. */
 const LEASES_PER_RESTART = 300;
 
-async function checkWatchIds(stage: Stage): Promise<TestVerdict | undefined> {
+async function checkWatchIds(stage: Stage): Promise<FailVerdict | undefined> {
   using watches = new WatchCounter(stage);
   const [first] = await watches.create([{ key: 'first' }]);
   const others = Array.from({ length: WATCHES_AT_ONCE }, () => ({ key: 'other' }));
   for (let made = 0; made < WATCH_COUNT; made += WATCHES_AT_ONCE) {
     const ids = await watches.create(others);
     if (ids.includes(first!) || new Set(ids).size < ids.length) {
-      return violation(`a duplicate id after ${made.toLocaleString('en-US')} watches`, 'a new id');
+      const actual = `a duplicate id after ${made.toLocaleString('en-US')} watches`;
+      return violation(actual, 'a new id', { cause: 'watch-id' });
     }
     await watches.cancel(ids);
   }
@@ -150,13 +151,13 @@ const idWraparound: Situation = {
       checkWatchIds(stage),
       stage.sleep((shortSeconds + 2) * 1_000),
     ]);
-    if (failure !== undefined) return failure;
     const { value, step } = await readValue(stage, 'of the second', 0);
     if (value === 'nothing') {
       const details = { step, kind: findingKinds.earlyExpiry };
-      return violation('no key', `the key, because its lease lasts ${TTL_SECONDS} s`, details);
+      const expected = `the key, because its lease lasts ${TTL_SECONDS} s`;
+      return allOf([violation('no key', expected, details), failure])!;
     }
-    return pass({ leases: ids.size, watches: WATCH_COUNT });
+    return failure ?? pass({ leases: ids.size, watches: WATCH_COUNT });
   },
 };
 

@@ -3,7 +3,7 @@ import { checkMembership } from '../../../../models/rules/membership';
 import type { Member } from '../../../../src/api';
 import type { Ok, RequestOutcome } from '../../../../src/etcd/client';
 import type { HistoryRecorder, MemberListOutput } from '../../../../src/history';
-import { violation, pass, Unsupported, type Stage } from '../../../stage';
+import { allOf, violation, pass, Unsupported, type Stage } from '../../../stage';
 import type { Situation } from '../../harness/situation';
 import { cutOff, untilServes } from '../snapshots/leftBehind';
 
@@ -123,13 +123,12 @@ export const listsUnderFaults: Situation = {
     await stage.untilHealed();
     await history.listEverywhere();
     const results = checkMembership(history.recorder.history().operations);
-    const failure = results.find(({ violation }) => violation !== undefined);
-    if (failure?.violation !== undefined) {
-      const { message, operations } = failure.violation;
-      const list = operations.findLast(({ f }) => f === 'memberList');
+    const failures = results.map(({ violation: found }, i) => {
+      const list = found?.operations.findLast(({ f }) => f === 'memberList');
       const step = list && history.outcomes.get(list.id);
-      return violation(message, 'the current members', { step });
-    }
-    return pass({ changes: history.changes, lists: results[0]!.looked });
+      const cause = i > 0 ? 'malformed' : undefined;
+      return found && violation(found.message, 'the current members', { step, cause });
+    });
+    return allOf(failures) ?? pass({ changes: history.changes, lists: results[0]!.looked });
   },
 };

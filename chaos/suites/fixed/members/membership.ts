@@ -98,7 +98,8 @@ const joinWhileOneIsDown: Situation = {
     const { length } = members.filter(({ peerURLs }) => peerURLs.includes(peerUrls[0]!));
     if (length === 0) return suspiciousVerdict('the added member is not listed');
     if (length === 1) return pass({ members: members.length });
-    const details = { step: lastList, title: 'An added member was listed more than once' };
+    const title = 'An added member was listed more than once';
+    const details = { step: lastList, title, cause: 'listed-twice' };
     return violation(`${length} members with its peer URL`, '1 member', details);
   },
 };

@@ -8,7 +8,15 @@ import {
   type RequestOptions,
 } from '../../../../src/etcd/client';
 import { op } from '../../../../src/history';
-import { violation, pass, noVerdict, type TestVerdict, type Stage } from '../../../stage';
+import {
+  allOf,
+  violation,
+  pass,
+  noVerdict,
+  type FailVerdict,
+  type TestVerdict,
+  type Stage,
+} from '../../../stage';
 import { TargetError } from '../../../cluster/targets/target';
 import { grant, valueAt } from '../leases/leasedKeys';
 import type { Situation } from '../../harness/situation';
@@ -86,10 +94,16 @@ async function readAll(
 ): Promise<{ readonly stale: TestVerdict | undefined; readonly answered: number }> {
   const results = await Promise.all(names.map((name) => reads[name]!(stage, options)));
   const staleReads = names.filter((_, i) => results[i]!.isOld);
-  const step = results.find(({ isOld }) => isOld)?.outcome;
+  const failureOf = (name: string, cause?: string): FailVerdict => {
+    const { outcome: step } = results[names.indexOf(name)]!;
+    return violation(actual, 'the current state, or an error', { step, cause });
+  };
   const actual = `values that were already overwritten (stale reads: ${staleReads.join(', ')})`;
   return {
-    stale: step && violation(actual, 'the current state, or an error', { step }),
+    // A stale get explains the other reads, but none of those explains another.
+    stale: staleReads.includes('get')
+      ? failureOf('get')
+      : allOf(staleReads.map((name) => failureOf(name, name.replaceAll(' ', '-')))),
     answered: results.filter(({ isOld }) => isOld === false).length,
   };
 }

@@ -60,7 +60,7 @@ export function withAftermathChecks(situation: Situation): Situation {
 export function withGaugeChecks(
   situation: Situation,
   floor: number,
-  details: Pick<FailVerdict, 'kind' | 'title'>,
+  details: Pick<FailVerdict, 'kind' | 'title' | 'cause'>,
 ): Situation {
   const run: Situation['run'] = async (stage, context) => {
     const baselines = await Promise.all(

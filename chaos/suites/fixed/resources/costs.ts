@@ -5,6 +5,7 @@
  */
 import { median } from '../../../../models/memory';
 import {
+  allOf,
   violation,
   pass,
   inParallel,
@@ -132,10 +133,14 @@ async function compareCosts(stage: Stage, growth: Growth): Promise<TestVerdict> 
       factors.set(name, cost / small.get(name)!);
     suspects = suspects.filter(([name]) => (factors.get(name) ?? 0) > FACTOR_MAX * allowedRatio);
   }
-  const actual = suspects
-    .map(([name]) => `${name}: ${factors.get(name)!.toFixed(1)} times the CPU time`)
-    .join('; ');
-  if (suspects.length > 0) return violation(actual, `at most ${FACTOR_MAX * allowedRatio} times`);
+  const expected = `at most ${FACTOR_MAX * allowedRatio} times`;
+  const failure = allOf(
+    suspects.map(([name]) => {
+      const actual = `${name}: ${factors.get(name)!.toFixed(1)} times the CPU time`;
+      return violation(actual, expected, { cause: name.replaceAll(/\W+/g, '-') });
+    }),
+  );
+  if (failure !== undefined) return failure;
   const percent = Math.ceil((100 * Math.max(...factors.values())) / allowedRatio);
   return pass({ [itemName]: many, calls: small.size, 'percent at most': percent });
 }

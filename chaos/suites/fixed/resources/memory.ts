@@ -5,7 +5,7 @@
 import { defineCheck, findingKinds, findingOf } from '../../../../models';
 import { judgeEntrySize, formatMib, type MemorySample } from '../../../../models/memory';
 import { failed, inconclusive, passed, skipped } from '../../../../reports';
-import { logCause, MEMORY_UNMEASURABLE_REASON } from '../../../stage/checks/memory';
+import { logCause, MEMORY_UNMEASURABLE_REASON, sizeOfMemory } from '../../../stage/checks/memory';
 import type { Stage } from '../../../stage';
 import { inMemoryLogOf } from '../../../stage/memory';
 import { scenarioOf, type LongTest, type Scenario } from '../../harness/scenario';
@@ -53,7 +53,8 @@ const sizeTest: LongTest = {
     if (verdict === 'ok') return [{ ...passed(entrySizeCheck, evidence), reason: because }];
     if (verdict === 'unknown') return [inconclusive(entrySizeCheck, evidence, because)];
     const cause = logCause(window, { entries: bytes / MIB, entryBytes: MIB, peakBytes });
-    const finding = findingOf(entrySizeCheck, { observed: because, ...cause });
+    const size = sizeOfMemory(peakBytes, bytes);
+    const finding = findingOf(entrySizeCheck, { observed: because, size, ...cause });
     return [failed(entrySizeCheck, evidence, finding)];
   },
 };

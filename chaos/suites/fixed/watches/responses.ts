@@ -1,12 +1,14 @@
 /** Test cases for watch responses: periodic progress and watch ids. */
 import { findingKinds } from '../../../../models';
 import {
+  allOf,
   violation,
   pass,
   inParallel,
   noVerdict,
   Unsupported,
   watchMark,
+  type FailVerdict,
   type StepMark,
 } from '../../../stage';
 import { progressIntervalMsOf } from '../../../cluster/targets/progressInterval';
@@ -39,7 +41,10 @@ const periodicProgress: Situation = {
     const progressOf = (id: number): number => listener.of('progress', id).length;
     if (!(await listener.receives('progress', 1, 1))) {
       if (progressIntervalMsOf(stage.cluster) === 1_000)
-        return violation('no notification', 'one each second', { step: watchMark(1) });
+        return violation('no notification', 'one each second', {
+          step: watchMark(1),
+          cause: 'missing',
+        });
       throw new Unsupported('the store sent no periodic progress notification while it was idle');
     }
     const newest = await put();
@@ -49,22 +54,24 @@ const periodicProgress: Situation = {
     // A store that repeats an outdated notification is never idle, so limit their number too.
     const countMax = progressOf(1) + OUTDATED_MAX;
     await listener.untilOrIdle(() => haveArrived() || progressOf(1) > countMax);
+    const failures: FailVerdict[] = [];
+    const disorder = listener.audit.failureOf(3n);
+    if (disorder?.kind?.kind === findingKinds.progress.kind) {
+      const details = { step: watchMark(3), title: disorder.kind.failureTitle };
+      failures.push(violation(disorder.actual, disorder.expected, details));
+    }
     if (!haveArrived()) {
       const id = hasProgressed(1) ? 3 : 1;
       const actual = listener.of('progress', id).at(-1)?.text ?? 'no progress';
-      return violation(actual, `progress to ${newest}`, { step: watchMark(id) });
+      const details = { step: watchMark(id), cause: 'outdated' };
+      failures.push(violation(actual, `progress to ${newest}`, details));
     }
     if (progressOf(2) > 0) {
       const title = 'A watch received progress notifications that it had not requested';
-      return violation('a progress notification', 'none', { step: watchMark(2), title });
+      const details = { step: watchMark(2), title, cause: 'unrequested' };
+      failures.push(violation('a progress notification', 'none', details));
     }
-    const disorder = listener.audit.failureOf(3n);
-    if (disorder?.kind?.kind !== findingKinds.progress.kind)
-      return pass({ notifications: progressOf(1) + progressOf(3) });
-    return violation(disorder.actual, disorder.expected, {
-      step: watchMark(3),
-      title: disorder.kind.failureTitle,
-    });
+    return allOf(failures) ?? pass({ notifications: progressOf(1) + progressOf(3) });
   },
 };
 

@@ -1,5 +1,14 @@
 /** Bursts of watches from past and compacted revisions, on a stream that is read slowly. */
-import { violation, pass, watchMark, type Stage, type TestVerdict } from '../../../stage';
+import { findingKinds } from '../../../../models';
+import {
+  allOf,
+  violation,
+  pass,
+  watchMark,
+  type FailVerdict,
+  type Stage,
+  type TestVerdict,
+} from '../../../stage';
 import { nthKey } from '../filling';
 import { ignoredCompaction } from '../ignoredCompaction';
 import { oneMemberAndClients, type Situation } from '../../harness/situation';
@@ -39,12 +48,15 @@ const manyWatches: Situation = {
     const total = starts.reduce((sum, start) => sum + last + 1 - Math.max(2, start), 0);
     await listener.receives('event', total);
     await listener.settle();
+    const failures = new Map<string | undefined, FailVerdict>();
     for (const [i, start] of starts.entries()) {
       const due = Array.from({ length: last + 1 - Math.max(2, start) }, (_, back) => last - back);
-      const failure = listener.failureOf(i + 1, due, true);
-      if (failure) return violation(failure.actual, failure.expected, { step: failure.step });
+      const { actual, expected, step, kind } = listener.failureOf(i + 1, due, true) ?? {};
+      const cause = kind === findingKinds.missed ? undefined : kind?.kind;
+      if (actual !== undefined && !failures.has(cause))
+        failures.set(cause, violation(actual, expected!, { step, cause }));
     }
-    return pass({ watches: count, events: total });
+    return allOf([...failures.values()]) ?? pass({ watches: count, events: total });
   },
 };
 

@@ -64,7 +64,7 @@ export async function checkFake(store: FakeStore): Promise<LeakOutcome & { notic
     };
     return { id: store.ids?.[i] ?? `call${i}`, what: `call ${i}`, count: 300, repeat };
   });
-  return { ...(await outcomeOf(sampler, trips, 6)), notices };
+  return { ...(await outcomeOf(sampler, trips, { proofsMax: 6 })), notices };
 }
 
 function readingOf(

@@ -17,7 +17,7 @@ const SLOW_RPC = /^(?:Defragment|Snapshot|Member(?!List))/;
 const busyServices = ['KV', 'Lease', 'Watch', 'Lock', 'Election'];
 const CALLS_PER_UNDO = 300;
 /** Such a request is rarer than a served one, but whatever it leaves is larger too. */
-const unfinishedCounts = { busy: 200, other: 40, large: 40 };
+const unfinishedCounts = { busy: 200, other: 40, large: 40, forwarded: 4 };
 
 /** Clients send these with new names all day, so they get plainer words and more repetitions. */
 const phrases: Readonly<Record<string, string>> = {
@@ -85,7 +85,8 @@ export class Endings {
 
   /** Returns what the scripts of a variant have in common whose requests are not completed. */
   unfinished(variant: Variant): Omit<Script, 'id' | 'what' | 'repeat'> {
-    const count = unfinishedCounts[variant.isLarge ? 'large' : isBusy(variant) ? 'busy' : 'other'];
+    const usual = variant.isLarge ? 'large' : isBusy(variant) ? 'busy' : 'other';
+    const count = unfinishedCounts[isForwarded(variant) ? 'forwarded' : usual];
     return { ...this.basicsOf(variant), ...(isSlow(variant) ? counts.slow : { count }) };
   }
 
@@ -169,9 +170,12 @@ export function endingOf(call: RawCall): Ending | undefined {
 }
 
 /** etcd forwards each read of a lease on a connection of its own, which then stays open a while. */
+function isForwarded({ forms }: Variant): boolean {
+  return forms[0]!.service === 'Lease' && forms[0]!.isRead;
+}
+
 function concurrencyOf(variant: Variant): number {
-  const { service, isRead } = variant.forms[0]!;
-  return isSlow(variant) || (service === 'Lease' && isRead) ? 2 : CONCURRENCY;
+  return isSlow(variant) || isForwarded(variant) ? 2 : CONCURRENCY;
 }
 
 function describe(variant: Variant): string {

@@ -30,14 +30,16 @@ const texts: Readonly<Record<OutageEnding, string>> = {
   'timed out': 'times out without a quorum',
   'cut off': 'is cut off by the loss of the leader',
 };
-/** The first is short of an election. Within the second, a store gives up by itself. */
-const deadlinesMs: Readonly<Record<OutageEnding, number>> = { 'timed out': 300, 'cut off': 8_000 };
+/** The first is short of an election, and the second outlasts one. */
+const deadlinesMs: Readonly<Record<OutageEnding, number>> = { 'timed out': 300, 'cut off': 3_500 };
 const proofCounts: Readonly<Record<OutageEnding, number>> = {
   'timed out': 9_000,
   'cut off': 2_100,
 };
+/** An outage takes seconds, so it has only this share of the usual requests. */
+const shares: Readonly<Record<OutageEnding, number>> = { 'timed out': 0.5, 'cut off': 0.25 };
 /** A store's buffers grow with the requests in flight, so no round may have more than the first. */
-const inFlightMax = { all: 3_000, ofTrip: 300, overHttp: 100 };
+const inFlightMax = { all: 2_400, ofTrip: 300, overHttp: 100 };
 /** A store that keeps a leader without a quorum is not waited for any longer. */
 const LOSS_LIMIT_MS = 5_000;
 
@@ -61,14 +63,16 @@ export class Outages implements Setting {
     const shareOf = ({ trip, count }: Work): number =>
       count / inFlightMax[this.sources.get(trip)!.port.entrance.isHttp ? 'overHttp' : 'ofTrip'];
     const total = sum(work.map(({ count }) => count));
-    const outageCount = Math.ceil(Math.max(total / (2 * inFlightMax.all), ...work.map(shareOf)));
+    const outageCount = Math.ceil(Math.max(total / inFlightMax.all, ...work.map(shareOf)));
     const part = work.map(({ trip, count }) => ({ trip, count: Math.ceil(count / outageCount) }));
     for (let i = 0; i < outageCount; i += 1) await this.runOnce(part);
   }
 
   private tripOf(variant: Variant, way: Way): RoundTrip {
+    const usual = this.endings.unfinished(variant);
     const script: Script = {
-      ...this.endings.unfinished(variant),
+      ...usual,
+      count: Math.ceil(usual.count * shares[this.ending]),
       id: 'timeout',
       what: `${requestOf(variant)} that ${texts[this.ending]}`,
       proofCount: proofCounts[this.ending],

@@ -56,7 +56,7 @@ export class Port implements Disposable {
     return Object.assign(new Port(this.stage, this.url, this.entrance), { token: this.token });
   }
 
-  /** Runs some repetitions. Idle connections of HTTP would afterwards count as the store's files. */
+  /** Runs some repetitions. Idle HTTP connections would afterwards count as the store's files. */
   async use<T>(work: () => Promise<T>): Promise<T> {
     await this.ensureLogin();
     try {

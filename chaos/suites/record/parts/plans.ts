@@ -44,8 +44,8 @@ function isSequential(step: Step): boolean {
 /** `isResized` lets a cluster file run the plan on however many members it has. */
 export function planPart(title: string, plan: Plan, isResized = true): Part {
   return {
-    // A stored record is compared only on the plans that this version would send too.
     name: `${title} (${crc32(planText(plan)).toString(16)})`,
+    plan,
     isEssential: !isResized,
     record: async (recording, { open, signal }) => {
       const { scope, executorUntil } = await open();

@@ -73,7 +73,7 @@ export function loadCache(recorder: Recorder): StoredRecord {
 /** Adds the parts that a recorder has finished. A cache that cannot be written only costs time. */
 export async function saveCache(recorder: Recorder, parts: readonly Part[]): Promise<void> {
   const { cacheFile } = recorder;
-  if (cacheFile === undefined) return;
+  if (cacheFile === undefined || recorder.wasRebuilt) return;
   const all = read(cacheFile);
   for (const { name } of parts.filter(({ needsBoth }) => !needsBoth)) {
     const recording = await recorder.recorded(name)?.catch(() => undefined);

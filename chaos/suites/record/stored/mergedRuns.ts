@@ -14,7 +14,7 @@ import { abridged } from '../observe';
 /** Two measurements of one build's allocations differ by less than this factor. */
 const NOISE_FACTOR = 1.3;
 
-function isNear(one: string | undefined, other: string | undefined): boolean {
+function isNear(one: string | number | undefined, other: string | number | undefined): boolean {
   return Math.abs(Math.log(Number(one) / Number(other))) < Math.log(NOISE_FACTOR);
 }
 
@@ -47,7 +47,13 @@ export function mergedRuns(runs: readonly Recording[], earlier?: StoredPart): St
   ]
     .filter(([, same]) => same.every(({ seen }) => seen['outcome'] !== 'crash'))
     .map(([key, same]) => [key, mergedFact(same, earlier?.facts.get(key))] as const);
+  const sizes = Object.entries(runs[0]!.sizes).map(([location, size]) => {
+    const old = earlier?.sizes?.[location];
+    const isAsBefore = old && Object.keys(size).every((one) => isNear(old[one], size[one]));
+    return [location, isAsBefore ? old : size] as const;
+  });
   return {
+    ...(sizes.length > 0 && { sizes: Object.fromEntries(sizes) }),
     facts: new Map(facts.sort(([a], [b]) => (a < b ? -1 : 1))),
     signatures: [...new Set(runs.flatMap(({ signatures }) => signatures))].sort(),
     failure: runs.find(({ failure }) => failure)?.failure,

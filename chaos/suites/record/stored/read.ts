@@ -1,4 +1,5 @@
 /** Reads a stored record of any format. */
+import { parsePlan } from '../../../plans/format/planFile';
 import type { Seen, StoredPart, StoredRecord } from '../facts';
 import {
   EarlierFacts,
@@ -57,6 +58,23 @@ function addOlderFacts(
   return addFacts([[subject], forms, 'none', seen], conditions, earlier);
 }
 
+function areSizes(sizes: unknown = {}): boolean {
+  const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
+  const isSize = (size: unknown): boolean =>
+    isObject(size) && Object.values(size).every((amount) => typeof amount === 'number');
+  return isObject(sizes) && Object.values(sizes).every(isSize);
+}
+
+function assertPlan(plan: object, index: number): void {
+  try {
+    parsePlan(JSON.stringify(plan));
+  } catch (error) {
+    throw new Error(`line ${index + 1} has a damaged plan: ${(error as Error).message}`, {
+      cause: error,
+    });
+  }
+}
+
 function parsedLine(text = ''): Partial<OtherLine> {
   try {
     return (JSON.parse(text) as object | null) ?? {};
@@ -79,9 +97,16 @@ export function parseRecord(text: string): StoredRecord {
     lacksDetails ? addOlderFacts(line, earlier) : addFacts(line, conditions, earlier);
   for (const [index, own] of lines.slice(1, -1)) {
     const line = parsedLine(own);
-    const { part, signatures, failure, when } = line;
-    if (typeof part === 'string' && isTextList(signatures)) {
-      earlier.begin(part, { signatures, failure, ...(lacksDetails && { lacksDetails }) });
+    const { part, signatures, failure, when, sizes, plan } = line;
+    if (typeof part === 'string' && isTextList(signatures) && areSizes(sizes)) {
+      if (plan !== undefined) assertPlan(plan, index);
+      const optional = { ...(sizes && { sizes }), ...(plan && { plan }) };
+      earlier.begin(part, {
+        signatures,
+        failure,
+        ...optional,
+        ...(lacksDetails && { lacksDetails }),
+      });
       conditions = [];
     } else if (isTextList(when)) conditions = when;
     else if (!Array.isArray(line) || !add(line))

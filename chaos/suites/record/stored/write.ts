@@ -97,7 +97,7 @@ function joined(lines: readonly FactLine[]): readonly FactLine[] {
 
 export function recordText(record: StoredRecord): string {
   const writer = new Writer();
-  const lines = [...record].flatMap(([part, { facts, signatures, failure }]) => {
+  const lines = [...record].flatMap(([part, { facts, signatures, sizes, failure, plan }]) => {
     writer.earlier.begin(part, { signatures });
     const whole = [...facts.values()]
       .map(({ subject, form = '', conditions = [], seen }) => ({ subject, form, conditions, seen }))
@@ -106,7 +106,7 @@ export function recordText(record: StoredRecord): string {
       );
     const blocks = groupBy(whole, ({ conditions }) => conditions.join('|'));
     return [
-      { part, signatures, failure },
+      { part, signatures, sizes, failure, plan },
       ...[...blocks.values()].flatMap((one) => writer.blockOf(one)),
     ];
   });

@@ -44,6 +44,7 @@ import type { ExploreWork } from '../../../stage/test';
 import { planWithoutFlaws } from '../../../plans/search/avoidance';
 import { titleOf } from '../../../plans/execute/titles';
 import { needsRepeat } from '../../../plans/triage/confirmation';
+import type { Defect } from '../../../plans/triage/defects';
 import { Deadline } from './deadline';
 
 export const EXPLORE = 'explore';
@@ -112,19 +113,13 @@ export async function explore(
     ...(!scope.isLive && { hasRoom: opened.hasRoom }),
     directory,
     signal,
-    onProgress: () => stage.progress(describeProgress(search), search.totals.cases / cases),
+    onProgress: () => stage.progress(describeProgress(search), search.doneShareOf(cases)),
     measure: (defect, onOther) => {
       const finding = withPlan(findingOfDefect(defect), defect);
       if (isAccepted(finding, casesCheck.id, accepted)) return Promise.resolve({});
       return controlsOf(defect, finding, { executor, scope, signal, onOther });
     },
-    onDefect: (defect) => {
-      const size = counted(defect.plan.steps.length, 'step');
-      const state = defect.plan.isUnfinished
-        ? `has ${size}, not fully shrunk`
-        : `shrunk to ${size}`;
-      stage.options.onNotice?.(`plan ${state}: ${findingOfDefect(defect).title}`);
-    },
+    onDefect: (defect) => stage.options.onNotice?.(describeDefect(defect)),
   });
   const stored = search.replayed.map(({ plan }) => plan);
   const derived = isBlind ? undefined : derivedPlans(stored, scope);
@@ -202,9 +197,15 @@ export function roomFor(
   return (count) => (count <= countMax || !turn?.isContested()) && admission.admitsCase(count);
 }
 
-function describeProgress({ totals, triage }: Search): string {
+function describeDefect(defect: Defect): string {
+  const size = counted(defect.plan.steps.length, 'step');
+  const state = defect.plan.isUnfinished ? `has ${size}, not fully shrunk` : `shrunk to ${size}`;
+  return `plan ${state}: ${findingOfDefect(defect).title}`;
+}
+
+function describeProgress({ totals, triage, comparing }: Search): string {
   const { defects } = triage.register;
-  const shrinking = totals.attempts === 0 ? '' : `, ${counted(totals.attempts, 'run')} to shrink`;
+  const runs = totals.attempts === 0 ? [] : `${counted(totals.attempts, 'run')} to shrink`;
   const tests = counted(totals.cases, 'generated test');
-  return `${tests}, ${counted(defects.length, 'finding')}${shrinking}`;
+  return [tests, counted(defects.length, 'finding'), comparing ?? runs].flat().join(', ');
 }

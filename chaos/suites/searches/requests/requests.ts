@@ -203,7 +203,8 @@ async function searchRequests(
   const describe = (): string => {
     const total = (countOf: (part: Part) => number): string => groupDigits(sum(all.map(countOf)));
     const sequences = total(({ counts }) => counts.sequences);
-    return `requests: ${sequences} sequences, ${total(({ answered }) => answered)} responses`;
+    const work = search.comparing ?? `${total(({ answered }) => answered)} responses`;
+    return `requests: ${sequences} sequences, ${work}`;
   };
   const current = (): Part | undefined => all.find(({ isOver }) => !isOver);
   const free = (): Part | undefined => all.find(({ isOver, isBusy }) => !isOver && !isBusy);

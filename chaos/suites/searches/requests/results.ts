@@ -159,7 +159,12 @@ function summaryOf(
     reported.find(({ defect }) => defect.failure.symptom === part.lastFailure?.symptom) ??
     reported.find(({ defect }) => !part.isOver || defect.plan.steps.some(hasFault));
   if (cause === undefined) {
-    const { firstUnsupported } = part;
+    const { firstUnsupported, counts } = part;
+    if (firstUnsupported !== undefined && counts.unsupported === counts.sequences)
+      return skipped(
+        check,
+        `the store lacks what each of its sequences needs (${firstUnsupported})`,
+      );
     return inconclusive(
       check,
       evidence,

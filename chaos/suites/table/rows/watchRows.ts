@@ -97,7 +97,8 @@ export const watchRows: RowDefinitions = {
     category: 'events',
     run: watching(async (ctx, watcher) => {
       await watcher.create();
-      await ctx.send(op.txn({ success: ['a', 'b'].map((name) => op.put(ctx.key + name, '1')) }));
+      const success = ['a', 'b'].map((name) => op.put(ctx.key + name, '1'));
+      await ctx.setUp(ctx.send(op.txn({ success })));
       await ctx.write('c=1');
     }),
   },
@@ -109,7 +110,7 @@ export const watchRows: RowDefinitions = {
       for (let i = 0; i < fragmented.count; i++)
         await ctx.write(`${i}=${'x'.repeat(fragmented.bytes)}`);
       await watcher.create({ prevKv: true, fragment: true });
-      await ctx.send(op.txn({ success: [op.delete(ctx.key, { end: ctx.all.end })] }));
+      await ctx.setUp(ctx.send(op.txn({ success: [op.delete(ctx.key, { end: ctx.all.end })] })));
       await watcher.untilDeleted(fragmented.count);
       if (watcher.reader.fragmentCount === 0 && watcher.events[0]!.prevKv)
         ctx.differs('sends 2.4 MB in one response');

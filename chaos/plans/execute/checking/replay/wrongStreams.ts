@@ -1,5 +1,6 @@
 /** Gives the watches and leases of a recording to the rules that check them in any history. */
 import { findingKinds } from '../../../../../models';
+import { rankOf } from '../../../../../models/check';
 import type { OracleEvent } from '../../../../../models/oracle/naiveModel';
 import { checkLeases, NANOSECONDS_PER_MS } from '../../../../../models/rules/leases';
 import { Replay } from '../../../../../models/rules/replay';
@@ -24,7 +25,9 @@ export function violationsOfRules(facts: Facts): readonly Violation[] {
   // If a store lets a transaction write a key twice, the sequential model reports that.
   const hasOverlaps = facts.recording.exchanges.some(({ request }) => mayOverlap(request));
   const results = watchResults(facts).filter(({ rule }) => !hasOverlaps || !OF_REPEATS.test(rule));
-  const [ofWatches] = [...results.flatMap(violationOf), ...disagreements(facts)];
+  const [ofWatches] = [...results.flatMap(violationOf), ...disagreements(facts)].sort(
+    (a, b) => rankOf(a.failure.kind.category) - rankOf(b.failure.kind.category),
+  );
   if (ofWatches === undefined) return ofLeases;
   // The states of the timeline come from the watches.
   const leavesWrongState = ofWatches.failure.kind !== findingKinds.previous;

@@ -1,0 +1,48 @@
+/** An accepted amount is a bound: a finding that has grown far beyond it is a new one. */
+import type { Finding, Size } from '../../../models/check';
+import { issueWithId } from '../../defects/upstream';
+
+/** The part of an entry in known.yaml that limits what it accepts. */
+export interface Bounds {
+  readonly size?: Size | undefined;
+  readonly allocations?: readonly string[] | undefined;
+  readonly release?: unknown;
+}
+
+/** Two measurements of one defect differ by less than this factor. */
+const FACTOR_MAX = 2;
+
+/** Returns the quantity in which a size has more than doubled, if there is one. */
+export function doubledIn(size: Size = {}, earlier: Size | undefined): string | undefined {
+  if (earlier === undefined) return undefined;
+  // A few large objects may be too few to count in one run, and their bytes are bounded anyway.
+  const boundOf = (quantity: string): number =>
+    FACTOR_MAX * (earlier[quantity] ?? (quantity === 'objects' ? Infinity : 0));
+  return Object.keys(size).find((quantity) => size[quantity]! > boundOf(quantity));
+}
+
+/** The line of a release takes its bounds from our list of defects. */
+function boundOf({ size, release }: Bounds, name: string): Size | undefined {
+  return release === undefined ? size : issueWithId(name)?.size;
+}
+
+/** Says how a finding exceeds the entry that has this `name` of it, if it does. */
+export function excessOver(
+  entry: Bounds,
+  name: string,
+  { size, leak }: Partial<Finding> = {},
+): string | undefined {
+  const foreign = leak?.mainAllocations.find((one) => entry.allocations?.includes(one) === false);
+  if (foreign !== undefined) return `it now allocates in ${foreign} too`;
+  const bound = boundOf(entry, name);
+  const quantity = doubledIn(size, bound);
+  return (
+    quantity && `its ${quantity} have grown from ${bound![quantity] ?? 0} to ${size![quantity]}`
+  );
+}
+
+/** Returns the smallest size that covers all of these. */
+export function largestOf(sizes: readonly (Size | undefined)[]): Size | undefined {
+  const ascending = sizes.flatMap((size) => Object.entries(size ?? {})).sort((a, b) => a[1] - b[1]);
+  return ascending.length === 0 ? undefined : Object.fromEntries(ascending);
+}
