@@ -40,6 +40,8 @@ export class ClusterSampler implements Sampler, Disposable {
   private readonly meters: Meter[] = [];
   private keptRevisions = 0;
   private snapshotCount = 0;
+  private logHeldUntilMs = 0;
+  private mayHaveLongLog = false;
   /** It is missing if the store has another API than etcd's. */
   private client: EtcdClient | undefined;
 
@@ -119,7 +121,7 @@ export class ClusterSampler implements Sampler, Disposable {
     const entries = this.options.hasShortLog ? 0 : await this.logIndex();
     // Entries differ in their objects, so a careful measurement first replaces those in the log.
     // The reference store bounds its log in bytes, so these few would only make that longer.
-    const mayReplace = idleMs > 0 && !stage.isReference;
+    const mayReplace = idleMs > 0 && !stage.isReference && this.logHoldMs() === 0;
     const replacing = mayReplace && this.fillLog(CATCH_UP_ENTRIES + SNAPSHOT_COUNT);
     await Promise.all([replacing, stage.sleep(idleMs)]);
     const readings = await Promise.all(this.meters.map((read) => read()));
@@ -129,12 +131,25 @@ export class ClusterSampler implements Sampler, Disposable {
   }
 
   async untilReleased(sinceMs: number): Promise<void> {
-    const { stage, snapshotCount } = this;
+    const { stage } = this;
     await stage.sleep(Math.max(0, sinceMs + REQUEST_HOLD_MS - performance.now()));
-    this.snapshotCount = sum(stage.names.map((one) => snapshotsInstalled(stage.cluster, one) ?? 0));
-    if (this.snapshotCount === snapshotCount || !this.options.hasShortLog) return;
-    await stage.sleep(LOG_HOLD_MS);
+    const holdMs = this.logHoldMs();
+    if (!this.mayHaveLongLog || !this.options.hasShortLog) return;
+    await stage.sleep(holdMs);
     await this.fillLog();
+    this.mayHaveLongLog = false;
+  }
+
+  /** Returns for how much longer the leader may keep each entry, because it has sent a snapshot. */
+  private logHoldMs(): number {
+    const { names, cluster } = this.stage;
+    const count = sum(names.map((name) => snapshotsInstalled(cluster, name) ?? 0));
+    if (count !== this.snapshotCount) {
+      this.snapshotCount = count;
+      this.logHeldUntilMs = performance.now() + LOG_HOLD_MS;
+      this.mayHaveLongLog = true;
+    }
+    return Math.max(0, this.logHeldUntilMs - performance.now());
   }
 
   /** Transfers the leadership to the member that began in this role. */
