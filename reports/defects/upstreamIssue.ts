@@ -49,6 +49,8 @@ export interface UpstreamIssue {
   readonly allocations?: RegExp;
   /** For a leak: the largest size that we have measured in any affected release. */
   readonly size?: Size;
+  /** The same for the gRPC proxy. */
+  readonly proxySize?: Size;
   readonly panics?: readonly Panic[];
   /** The traits of the requests that cause the crash, whatever a release prints for it. */
   readonly crashTriggers?: readonly (readonly string[])[];

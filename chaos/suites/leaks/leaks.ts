@@ -13,6 +13,12 @@ export interface Leak {
   readonly isWidespread: boolean;
 }
 
+/** What a listed defect explains of a sighting, and what it does not. */
+interface Parts {
+  readonly known?: Sighting;
+  readonly rest?: Sighting;
+}
+
 export function signatureOf(name: string, sighting: Sighting): string {
   return `leak:${name}${isAtProxy(sighting) ? '@proxy' : ''}`;
 }
@@ -60,23 +66,29 @@ function joined(all: readonly Sighting[]): readonly (readonly Sighting[])[] {
 function apartFromListed(leak: Leak): readonly Leak[] {
   const { sightings, requestSignatures } = leak;
   const names = sightings.flatMap(({ allocations }) => identifying(allocations)).map(nameOf);
-  const pattern = leakIssues.find(
-    (issue) =>
-      signaturesOf(issue).some((one) => requestSignatures.includes(one)) &&
-      names.some((name) => issue.allocations?.test(name)),
-  )?.allocations;
-  if (pattern === undefined) return [leak];
-  const parts = sightings.map((one) => split(one, pattern));
+  const issue = leakIssues.find(
+    (one) =>
+      signaturesOf(one).some((signature) => requestSignatures.includes(signature)) &&
+      names.some((name) => one.allocations?.test(name)),
+  );
+  if (issue === undefined) return [leak];
+  const parts = sightings.map((one): Parts => {
+    const part = split(one, issue.allocations!);
+    const hasListedRequest = signaturesOf(issue).includes(signatureOf(one.trip.id, one));
+    // The leak of another request may share a site with the listed one, and must stay whole.
+    return hasListedRequest || part.rest === undefined ? part : { rest: one };
+  });
   const listed = parts.flatMap(({ known }) => known ?? []);
   const taken = requestSignaturesOf(listed);
   const others = joined(parts.flatMap(({ rest }) => rest ?? [])).map((own) => {
     const free = requestSignaturesOf(own).filter((signature) => !taken.includes(signature));
     return { sightings: own, requestSignatures: free, isWidespread: leak.isWidespread };
   });
-  return [{ sightings: listed, requestSignatures: taken, isWidespread: false }, ...others];
+  const known = { sightings: listed, requestSignatures: taken, isWidespread: false };
+  return listed.length === 0 ? others : [known, ...others];
 }
 
-function split(whole: Sighting, pattern: RegExp): { known?: Sighting; rest?: Sighting } {
+function split(whole: Sighting, pattern: RegExp): Parts {
   const { files = 0, anonymous = 0, ...inHeap } = whole.amounts;
   if (!whole.allocations.some(({ name }) => pattern.test(name))) return { rest: whole };
   const [others, own] = partition(whole.allocations, (one) => one.isOwn && !pattern.test(one.name));

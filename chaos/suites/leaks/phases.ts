@@ -17,7 +17,7 @@ import { Outages } from './trips/outages';
 import { PeerTrips } from './trips/peers';
 import { newKey, Port } from './trips/port';
 import { tripsOf, type Script, type Way } from './trips/script';
-import { createAndDelete } from './trips/sequences';
+import { createAndDelete, usedLogin } from './trips/sequences';
 import { hasGatewayAt, Ways } from './trips/ways';
 
 /** Which round trips run. `calls` has each call, served or abandoned, by the plainest way. */
@@ -198,8 +198,9 @@ export class Phases implements AsyncIterable<Phase> {
     const keepsTokens = !stage.isReference && (await idle.hasValidToken());
     const lingersMs = stage.isReference ? 0 : TOKEN_LIFE_MS;
     endings.tokenCost = keepsTokens ? { allowance: keptToken } : { lingersMs };
+    const used = tripsOf([{ ...usedLogin, ...endings.tokenCost }], ways.slice(0, 1));
     yield {
-      trips: [...this.tripsOf([...others, ...logins], ways), ...denied],
+      trips: [...this.tripsOf([...others, ...logins], ways), ...used, ...denied],
       share: shares.login,
     };
   }

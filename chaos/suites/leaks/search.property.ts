@@ -77,6 +77,20 @@ test.each([
   expect([signature, ...leak!.otherSignatures]).not.toContain('leak:compacted-watch');
 });
 
+test('the leak of another request stays whole if it shares a site with a listed one', async () => {
+  const shared = 'v3rpc.serverWatchStream.sendLoop';
+  const holders = [
+    { trips: [0], sites: { 'mvcc.watchableStore.watch': 300, [shared]: 100 } },
+    { trips: [1], sites: { other: 300, [shared]: 100 } },
+  ];
+  const { findings } = await checkFake({ ids: ['compacted-watch', 'stalled-Observe'], holders });
+  const etcd = { name: 'etcd', version: '3.7.5' };
+  expect(findings.map(({ finding }) => listedDefectOf('leaks', finding, etcd))).toEqual([
+    'etcd:compacted-watches-are-kept',
+    'etcd:observe-queues-events',
+  ]);
+});
+
 test('a cache of up to 25,000 entries is not a leak, and not a part of one', () =>
   fc.assert(
     fc.asyncProperty(trip, seed, fc.nat(25_000), async (culprit, seed, size) => {

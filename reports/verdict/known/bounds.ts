@@ -22,19 +22,21 @@ export function doubledIn(size: Size = {}, earlier: Size | undefined): string | 
 }
 
 /** The line of a release takes its bounds from our list of defects. */
-function boundOf({ size, release }: Bounds, name: string): Size | undefined {
-  return release === undefined ? size : issueWithId(name)?.size;
+function boundOf({ size, release }: Bounds, name: string, signature: string): Size | undefined {
+  if (release === undefined) return size;
+  const { size: ofMember, proxySize = ofMember } = issueWithId(name) ?? {};
+  return signature.endsWith('@proxy') ? proxySize : (ofMember ?? proxySize);
 }
 
 /** Says how a finding exceeds the entry that has this `name` of it, if it does. */
 export function excessOver(
   entry: Bounds,
   name: string,
-  { size, leak }: Partial<Finding> = {},
+  { size, leak, signature = '' }: Partial<Finding> = {},
 ): string | undefined {
   const foreign = leak?.mainAllocations.find((one) => entry.allocations?.includes(one) === false);
   if (foreign !== undefined) return `it now allocates in ${foreign} too`;
-  const bound = boundOf(entry, name);
+  const bound = boundOf(entry, name, signature);
   const quantity = doubledIn(size, bound);
   return (
     quantity && `its ${quantity} have grown from ${bound![quantity] ?? 0} to ${size![quantity]}`

@@ -1,6 +1,6 @@
-/** The keys that make responses large, and that give snapshots their size. */
+/** The data that makes responses large, and gives snapshots and a leader's state their size. */
 import { KIB } from '../../../../src/base/helpers/sizes';
-import { inParallel } from '../../../stage';
+import { inParallel, unlessUnsupported } from '../../../stage';
 import type { Call } from '../../record/calls/call';
 import { base64 } from '../../record/calls/samples';
 import type { Variant } from './calls';
@@ -14,6 +14,9 @@ const folders = {
 };
 const LARGE_RESPONSE_BYTES = 64 * KIB;
 const WRITERS = 8;
+/** A leader keeps the time of each lease, which it must forget when its term ends. */
+const LEASE_COUNT = 500;
+const LEASE_SECONDS = 7_200;
 
 export async function writeBallast(port: Port): Promise<void> {
   for (const { prefix, keyCount, valueBytes } of Object.values(folders)) {
@@ -22,6 +25,8 @@ export async function writeBallast(port: Port): Promise<void> {
       guarded(port, base64(`${prefix}/${i}`), 0n, { value }),
     );
   }
+  const grant = () => port.ask('LeaseGrant', { TTL: LEASE_SECONDS });
+  await inParallel(LEASE_COUNT, WRITERS, grant).catch(unlessUnsupported);
 }
 
 /** Points the reads of each variant at the ballast, and keeps those that then return most of it. */

@@ -138,6 +138,12 @@ export class Port implements Disposable {
     for (const call of calls) call.cancel();
   }
 
+  /** Presents a token to the store, whatever that then does with the read. */
+  readWith(token: string | undefined): Promise<unknown> {
+    const read = JSON.stringify({ ...anyRead, serializable: true });
+    return this.client.start('Range', read, { timeoutMs: TOKEN_USE_MS, token }).ended;
+  }
+
   async hasValidToken(): Promise<boolean> {
     const { error } = await this.call('Range', anyRead);
     return this.token !== undefined && error?.reason !== 'staleToken';
@@ -152,11 +158,7 @@ export class Port implements Disposable {
   async ensureLogin(): Promise<void> {
     const { user: name } = this.entrance;
     if (name === undefined) return;
-    const useToken = (): void => {
-      const options = { timeoutMs: TOKEN_USE_MS, token: this.token };
-      this.client.start('Range', JSON.stringify({ ...anyRead, serializable: true }), options);
-    };
-    this.tokenTimer ??= setInterval(useToken, TOKEN_USE_MS).unref();
+    this.tokenTimer ??= setInterval(() => void this.readWith(this.token), TOKEN_USE_MS).unref();
     if (this.token !== undefined && (await this.hasValidToken())) return;
     // A stream keeps the token with which it was opened.
     for (const stream of this.lasting.values()) stream.cancel();

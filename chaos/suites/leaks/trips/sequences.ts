@@ -1,11 +1,13 @@
 /** The round trips in which a call needs the response to another one, so that no form has them. */
+import { connect } from 'node:net';
+
 import type * as api from '../../../../src/api';
 import { inParallel, unlessUnsupported, Unsupported } from '../../../stage';
 import type { Json } from '../../record/calls/forms';
-import { base64, leases } from '../../record/calls/samples';
+import { base64, leases, PASSWORD } from '../../record/calls/samples';
 import { CONCURRENCY } from '../clusterSampler';
 import { newId, newKey, type Port } from './port';
-import { counts, type Script } from './script';
+import { counts, isOfGrpc, type Script } from './script';
 
 function sequence(id: string, what: string, once: (port: Port) => Promise<unknown>): Script {
   const repeat: Script['repeat'] = (port, count) =>
@@ -51,6 +53,22 @@ async function expireLeases(port: Port, count: number): Promise<void> {
     throw new Unsupported('the leases did not expire');
 }
 
+/** A load balancer probes a port in this way, and a client that gives up early looks the same. */
+function connectAndClose({ url }: Port): Promise<unknown> {
+  const { hostname, port } = new URL(url);
+  const socket = connect(Number(port), hostname, () => socket.end());
+  // A store may reset such a connection, or keep its own half open.
+  socket.on('error', () => undefined).on('finish', () => socket.destroy());
+  return new Promise((resolve) => socket.on('close', resolve));
+}
+
+/** A store may check a token only when it is used, and then remember the result. */
+export const usedLogin = sequence('Authenticate', 'login whose token is used', async (port) => {
+  const request = { name: port.entrance.user, password: PASSWORD };
+  const { token } = await port.ask<api.AuthenticateResponse>('Authenticate', request);
+  await port.readWith(token);
+});
+
 export const sequences: readonly Script[] = [
   sequence('Range', 'new range that is read', (port) =>
     port.ask('Range', { key: newKey(), range_end: newKey(), limit: 1 }),
@@ -88,6 +106,14 @@ export const sequences: readonly Script[] = [
     own.start('Watch', { create_request: { key: newKey() } });
     await own.call('Range', { key: base64('a') });
   }),
+  {
+    ...sequence(
+      'connection',
+      'connection that is closed before its first request',
+      connectAndClose,
+    ),
+    canTake: (way) => isOfGrpc(way) && way.port.entrance.user === undefined,
+  },
   {
     id: 'expired-lease',
     what: 'lease that expires',

@@ -66,11 +66,17 @@ function compacted(): Json {
   return { key: newKey(), start_revision: 1 };
 }
 
+function newPrefix(): Json {
+  const folder = `|/${newId()}`;
+  return { key: base64(`${folder}/`), range_end: base64(`${folder}0`) };
+}
+
 async function cancelAfterEvents(port: Port, size: number): Promise<void> {
   const [stream, key] = [await port.lastingStream('canceled', 'Watch'), newKey()];
-  const ranges = times(Math.floor(size / 2), () => ({ key, range_end: newKey() }));
-  const keys = times(size - ranges.length, () => ({ key: newKey() }));
-  const ids = await create(stream, [...ranges, ...keys]);
+  // A store may index each of these shapes in a structure of its own.
+  const shapes = [() => ({ key, range_end: newKey() }), () => ({ key: newKey() }), newPrefix];
+  const requests = Array.from({ length: size }, (_, i) => shapes[i % shapes.length]!());
+  const ids = await create(stream, requests);
   await createAndDelete(port, key);
   cancel(stream, ids);
   await untilCanceled(stream, size);
@@ -127,6 +133,16 @@ async function leaveUnread(port: Port, size: number): Promise<void> {
   await port.stage.sleep(100);
 }
 
+/** The events are more than the buffers of the connection take, so the store must queue them. */
+async function leaveBehind(port: Port): Promise<void> {
+  using own = port.reconnected();
+  const [stream, key] = [own.open('Watch'), newKey()];
+  await create(stream, [{ key }]);
+  stream.pause();
+  await inParallel(CONCURRENCY, CONCURRENCY, () => port.ask('Put', { key, value: LARGE_VALUE }));
+  await port.ask('DeleteRange', { key });
+}
+
 async function leaveCompacted(port: Port, size: number): Promise<void> {
   using own = port.reconnected();
   await inParallel(size, size, async (i) => {
@@ -158,6 +174,14 @@ export const streamScripts: readonly Script[] = [
     ...counts.usual,
     canTake: isOfGrpc,
     repeat: batched(watchCompacted, WATCHES_AT_ONCE),
+  },
+  {
+    id: 'slow-watch',
+    what: 'watch stream whose client falls behind and leaves',
+    ...counts.slow,
+    canTake: isOfGrpc,
+    takesOneWay: true,
+    repeat: (port, count) => inParallel(count, 1, () => leaveBehind(port)),
   },
   stalled('Watch', base64('s'), { create_request: { key: base64('s') } }),
   stalled('Observe', base64('o/1'), { name: base64('o') }),
