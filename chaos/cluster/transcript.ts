@@ -96,6 +96,8 @@ export class Transcript {
   readonly companions: RecordedCompanion[] = [];
   /** Whether each member starts after the one before listens, and what then sets up the store. */
   startup: { readonly isOneByOne?: boolean; readonly init?: Program | undefined } = {};
+  /** How many ports after each one the members may use too. */
+  nextPortCount = 0;
   /** How clients connect, if not in plain text. */
   tls: RecordedTls | undefined;
   readonly calls = new Set<RecordedCall>();

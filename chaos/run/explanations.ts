@@ -14,7 +14,7 @@ import { kinds } from '../plans/format/kinds';
 import { parsePlan } from '../plans/format/planFile';
 import { brokenBy } from '../suites/table/flaws';
 import { API, signatureOfRow, type Outcomes } from '../suites/table/results';
-import type { Entry } from '../suites/table/blame';
+import type { Entry } from '../suites/table/validation';
 import { conditionsOf, conditionsOfStep, isCommonplace } from '../plans/triage/conditions';
 
 type Failure = PropertyResult & { readonly finding: Finding };
@@ -112,7 +112,9 @@ function basicFor(failure: Failure, all: readonly Failure[]): string | undefined
   const breaking = (condition: string) =>
     basics.find(({ finding }) => finding.breaks === condition);
   // A store that loses data at every kill is best described by a loss at a clean restart.
-  const ofRestart = breaking('restart') && (breaking('stop') ?? breaking('restart'));
+  const ofKill = breaking('restart') && (breaking('stop') ?? breaking('restart'));
+  // Most kills of a member also change the leader, sooner or later.
+  const ofRestart = ofKill ?? (basics.includes(failure) ? undefined : breaking('failover'));
   const causes = basics.filter(({ finding }) => needsCondition(failure.finding, finding.breaks!));
   // A final comparison of the members names no fault, but the other checks of its history do.
   const sameHistory = all.filter(

@@ -10,6 +10,7 @@ import type {
   RequestOutcome,
   RequestOptions,
 } from '../../src/etcd/client';
+import { isNotLeader } from '../../src/etcd/client/leaderRoute';
 import type { HistoryRecorder, Operation } from '../../src/history';
 import { crashOf, describeCrash } from './checks/crash';
 import { untilAllFollowOneLeader } from '../cluster/faults/fault';
@@ -72,7 +73,7 @@ export const noResponseCodes = new Set<string>(['cancelled', 'deadlineExceeded',
 
 /** Whether the store responded; a rejection counts as a response. */
 export function hasResponse(outcome: RequestOutcome<unknown>): boolean {
-  return outcome.type === 'ok' || !noResponseCodes.has(outcome.code);
+  return outcome.type === 'ok' || !noResponseCodes.has(outcome.code) || isNotLeader(outcome);
 }
 
 function lacksFeature({ code, reason }: Failure): boolean {

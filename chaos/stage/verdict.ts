@@ -2,12 +2,15 @@
 import type { Finding, FindingKind } from '../../models';
 import type { TraceLine } from '../../reports';
 import type { Script } from '../../reports/result/runReport';
+import type { Correct } from './script/correct';
 import type { StepMark } from './trace';
 import type { Operation } from '../../src/history';
 
 export interface FailDetails {
   /** The request, watch or action that was wrong. Without one, the finding names no step. */
   readonly step?: StepMark | undefined;
+  /** What that request must get for a script to pass. Default: a script can only fail. */
+  readonly correct?: Correct;
   /** The other requests that the trace must show. Default: those that `step` depends on. */
   readonly proof?: readonly Operation[];
   /** The kind of defect that this failure proves, if it differs from the test's default kind. */

@@ -12,15 +12,15 @@ let mockIsMute = false;
 // Mock where rules build their text: `ruleResult` for results, `opName` for operations.
 jest.mock('../../models/rules/rule', () => {
   const actual = jest.requireActual<typeof Rule>('../../models/rules/rule');
-  const ruleResult: typeof actual.ruleResult = (rule, examined, violation, emptyReason) =>
+  const ruleResult: typeof actual.ruleResult = (rule, examined, found, emptyReason) =>
     mockIsMute
       ? actual.ruleResult(
           { ...rule, promise: 'x' },
           examined,
-          violation && { ...violation, message: 'x', lines: ['x'] },
+          [found].flat().map((one) => one && { ...one, message: 'x', lines: ['x'] }),
           'x',
         )
-      : actual.ruleResult(rule, examined, violation, emptyReason);
+      : actual.ruleResult(rule, examined, found, emptyReason);
   const opName: typeof actual.opName = (operation) => (mockIsMute ? 'x' : actual.opName(operation));
   return { ...actual, ruleResult, opName };
 });

@@ -37,6 +37,10 @@ export interface ApiTableRow extends Excused {
   readonly how?: string;
   /** For a row that fails: how severe that is. */
   readonly category?: Category;
+  /** For a row that fails: what its smallest plan shows, if it has one. */
+  readonly defect?: string;
+  /** The id of an earlier row that fails with the same plan. */
+  readonly sameAs?: string;
   /** For a row that differs: the programs that are known to depend on etcd's behaviour. */
   readonly dependents?: readonly Dependent[];
   /** Where the behaviour is documented. */

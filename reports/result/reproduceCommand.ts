@@ -82,7 +82,13 @@ export function reproduceCommand(
   const replay = property.counterexample?.replay;
   if (part === 'simulation' && replay !== undefined) return replay;
   if (invocation !== undefined) {
-    const { attempt, planFile, counts } = property.finding ?? {};
+    const { attempt, planFile, counts, row } = property.finding ?? {};
+    if (row !== undefined && part === 'api') {
+      const options = storeOptions(invocation, ['--endpoints', '--allow', ...accessFlags]);
+      return commandLineOf(
+        withOptions({ name: 'validate', operands: [], options }, { '--only': row }),
+      );
+    }
     // A race that no replay has shown is better sought with --point, which goes on until it fails.
     const isRare = attempt !== undefined && !counts?.['reproduced'];
     if (planFile !== undefined && !isRare) return planCommand(invocation, planFile, accessFlags);

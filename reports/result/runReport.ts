@@ -87,6 +87,8 @@ export interface Script {
   /** A bash script. Its variable `PORTS` takes `portCount` free ports. */
   readonly text?: string;
   readonly portCount?: number;
+  /** How many ports after each of those must be free too. Default 0. */
+  readonly nextPortCount?: number;
   /** The names of the variables that the script needs in its environment. */
   readonly variables?: readonly string[];
   readonly whyNone?: string;

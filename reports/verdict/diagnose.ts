@@ -62,7 +62,12 @@ const FATAL_MESSAGE_MAX = 80;
 const REQUEST_LENGTH_MAX = 100;
 const sharedKinds = Object.keys(findingKinds);
 
-/** Sorts basic failures first, known and intended ones last, and the others by their harm. */
+/** Whether a failure's plan was run again, and never failed. */
+function hasNeverRecurred({ finding: { counts } }: CheckFailure): number {
+  return Number(Boolean(counts?.['replays']) && counts!['reproduced'] === 0);
+}
+
+/** Sorts basic failures first, then the others by their harm, and those that may wait last. */
 function byRank(a: CheckFailure, b: CheckFailure): number {
   const lostWrites = ({ finding }: CheckFailure): number => finding.counts?.['lost'] ?? 0;
   const isIntended = (one: CheckFailure): number =>
@@ -74,6 +79,7 @@ function byRank(a: CheckFailure, b: CheckFailure): number {
   return (
     Number(a.property.known !== undefined) - Number(b.property.known !== undefined) ||
     isIntended(a) - isIntended(b) ||
+    hasNeverRecurred(a) - hasNeverRecurred(b) ||
     Number('breaks' in b.finding) - Number('breaks' in a.finding) ||
     bySeverity(a.finding, b.finding) ||
     isRegression(b) - isRegression(a) ||

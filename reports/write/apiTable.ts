@@ -105,13 +105,14 @@ function labelOf({ result, before = result }: ApiTableRow): string {
   return looks[result].label + (before === result ? '' : ` (was: ${looks[before].label})`);
 }
 
-function noteOf({ how, dependents, known }: ApiTableRow): string {
+function noteOf({ how, defect, sameAs, dependents, known }: ApiTableRow): string {
   const reliance =
     dependents &&
     (dependents.length === 0
       ? "neither etcd's client nor Kubernetes is known to depend on this"
       : `${listed(dependents)} ${plural(dependents.length, 'depends', 'depend')} on this`);
-  return [how, reliance, known && `known: ${known}`].filter(Boolean).join('; ');
+  const cause = defect && `${defect}${sameAs ? ', as in an earlier row' : ''}`;
+  return [cause, how, reliance, known && `known: ${known}`].filter(Boolean).join('; ');
 }
 
 function worstFirst({ findings }: ApiTable): readonly ApiTableRow[] {
@@ -143,8 +144,8 @@ export function apiOverview(api: ApiTable): readonly string[] {
 /** Renders the table for a terminal or a text file, with the failed rows and the summary last. */
 export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
   const width = Math.max(...api.findings.map(({ result }) => looks[result].label.length));
-  const titleLines = ({ result }: ApiTableRow, title: string): readonly string[] =>
-    hanging(`  ${looks[result].label.padEnd(width)}  `, title, columns);
+  const titleLines = ({ result, sameAs }: ApiTableRow, title: string): readonly string[] =>
+    hanging(`  ${(sameAs ? 'same' : looks[result].label).padEnd(width)}  `, title, columns);
   const noteLines = (row: ApiTableRow): readonly string[] =>
     row.how === undefined
       ? []
@@ -159,10 +160,13 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
     ]),
     '',
   ]);
-  const failures = failed.flatMap((row) => [
-    ...titleLines(row, `${row.area}: ${row.title}`),
-    ...noteLines(row),
-  ]);
+  const byDefect = groupBy(failed, ({ what, sameAs = what }) => sameAs);
+  const failures = [...byDefect.values()]
+    .flatMap((rows) => rows.toSorted((a, b) => Number('sameAs' in a) - Number('sameAs' in b)))
+    .flatMap((row) => [
+      ...titleLines(row, `${row.area}: ${row.title}`),
+      ...(row.sameAs && failed.some(({ what }) => what === row.sameAs) ? [] : noteLines(row)),
+    ]);
   if (failed.length > 0) lines.push(`${counted(failed.length, 'row')} failed`, ...failures, '');
   const changes = changeSections(changesOf(api))
     .filter(({ kind }) => kind !== 'skipped')

@@ -179,6 +179,8 @@ export async function untilReady(
           .catch((error: Error) => `${name} is unresponsive (${error.message})`),
       ),
     );
+    for (const [i, name] of names.entries())
+      if (typeof statuses[i] === 'string') running.assertNotStuck(name);
     const phrases = statuses.filter((status) => typeof status === 'string');
     const leaderless = names.slice(0, memberCount).filter((_, i) => {
       const status = statuses[i]!;

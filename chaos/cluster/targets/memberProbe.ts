@@ -1,5 +1,6 @@
 /** Queries a member's Maintenance.Status on its own connection, independent of the clients. */
 import type { EtcdClient } from '../../../src/etcd/client';
+import { isNotLeader } from '../../../src/etcd/client/leaderRoute';
 import { storeClient } from './storeClient';
 import type { MemberStatus, StoreAccess } from './target';
 
@@ -10,6 +11,17 @@ export const FIRST_CONTACT_MS = 8_000;
 const PROMPT_MS = 50;
 /** Error codes of a store without the Status call, and of a user without permission for it. */
 const noStatusCodes: ReadonlySet<string> = new Set(['unimplemented', 'permissionDenied']);
+
+/** A member that rejects every request as a follower has said only that much about itself. */
+const followerStatus: MemberStatus = {
+  memberId: 0n,
+  leaderId: 0n,
+  isFollower: true,
+  raftTerm: 0n,
+  raftIndex: 0n,
+  revision: 0n,
+  version: '',
+};
 
 /**
  * Measures a store's latency with `request`, which must reject without a response. The quicker of
@@ -37,6 +49,7 @@ export class MemberProbe {
     const outcome = await this.client.status({ timeoutMs });
     if (outcome.type !== 'ok' && noStatusCodes.has(outcome.code))
       return this.statusFromRead(timeoutMs);
+    if (outcome.type !== 'ok' && isNotLeader(outcome)) return followerStatus;
     if (outcome.type !== 'ok') {
       throw new Error(`status of ${this.client.endpoints[0]}: ${outcome.code}: ${outcome.error}`);
     }
@@ -58,6 +71,7 @@ export class MemberProbe {
   /** Fallback without the Status call: derives the status from the header of a read. */
   private async statusFromRead(timeoutMs: number): Promise<MemberStatus> {
     const outcome = await this.client.range({ key: this.client.healthKey }, { timeoutMs });
+    if (outcome.type !== 'ok' && isNotLeader(outcome)) return followerStatus;
     if (outcome.type !== 'ok') {
       throw new Error(`read at ${this.client.endpoints[0]}: ${outcome.code}: ${outcome.error}`);
     }

@@ -1,6 +1,9 @@
 /** Base class of all running clusters. Disposal is idempotent. */
+import { statSync } from 'node:fs';
+
 import { ResponsiveTime } from '../../time/clock';
 import { Latency } from '../../../src/etcd/client';
+import { LeaderRoute } from '../../../src/etcd/client/leaderRoute';
 import { HEALTH_KEY } from '../../../src/etcd/kubernetes';
 import type { MemberInfo, NamedPorts } from './addresses';
 import { MemberProbe } from './memberProbe';
@@ -21,7 +24,7 @@ import {
 } from './target';
 import { pause, settleAll, waitFor, WaitTimeout, type WaitOptions } from '../../time/wait';
 import type { RunningCompanions } from './clusterFile/companions';
-import { whyExited } from './logs/exitReason';
+import { fatalLineIn, whyExited } from './logs/exitReason';
 import { maskLog } from './logs/logFiles';
 import { fileTail } from './processes/memberProcess';
 import { UnitGroup, type MemberUnit, type UnitAction } from './memberUnit';
@@ -75,6 +78,7 @@ export interface ClusterParts<Placed> {
 
 const LOG_TAIL_BYTES = 2_048;
 const EXIT_POLL_MS = 100;
+const STUCK_MS = 5_000;
 
 export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
   extends UnitGroup
@@ -89,6 +93,9 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
   private readonly probes: ReadonlyMap<string, StatusProbe>;
   /** Exits in the order they were first seen, so that callers can pick out the new ones. */
   private readonly exits = new Map<UnexpectedExit, UnexpectedExit>();
+  /** An earlier attempt to start the cluster may have left its error in a log. */
+  private readonly earlierLogBytes: ReadonlyMap<string, number>;
+  private readonly lastLogs = new Map<string, { log: string; sinceMs: number }>();
   private disposal: Promise<void> | undefined;
 
   constructor(protected readonly parts: ClusterParts<Placed>) {
@@ -97,9 +104,10 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     this.capabilities = parts.capabilities;
     // Kubernetes reads this key too, so a store that serves only its requests accepts it.
     const access = { latency: new Latency(), healthKey: HEALTH_KEY, ...parts.access };
-    this.access = access;
+    this.access = { route: new LeaderRoute(), ...access };
     const { api, placed } = parts;
     this.storeMembers = placed.slice(0, this.description.memberCount);
+    this.earlierLogBytes = new Map(placed.map(({ name, unit }) => [name, sizeOf(unit.logFile)]));
     const claims = new LeaderClaims();
     const probe = (member: Placed): StatusProbe => {
       const { name, clientUrl, unit, ready = () => unit.state === 'running' } = member;
@@ -227,6 +235,21 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     throw new TargetError('notReady', message);
   }
 
+  /**
+   * Throws if a member that does not respond has logged a fatal error, and then nothing for a
+   * while. One of its threads may have failed, while the others keep the process alive.
+   */
+  assertNotStuck(name: string): void {
+    const file = this.log(name) ?? '';
+    const newBytes = sizeOf(file) - (this.earlierLogBytes.get(name) ?? 0);
+    const log = newBytes > 0 ? fileTail(file, Math.min(newBytes, LOG_TAIL_BYTES)) : '';
+    const line = fatalLineIn(log);
+    const last = this.lastLogs.get(name);
+    if (last?.log !== log) this.lastLogs.set(name, { log, sinceMs: performance.now() });
+    else if (line !== undefined && performance.now() - last.sinceMs > STUCK_MS)
+      throw new TargetError('notReady', `${name} runs, but does not respond after: ${line}`);
+  }
+
   /** Returns the last lines of every log, for an error message. */
   logTails(): readonly LogTail[] {
     const { placed, companions } = this.parts;
@@ -274,7 +297,12 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
     const probe = api
       ? statusProbeOf({ ready: api.ready }, this.info(name))
       : this.probes.get(name);
-    return this.retry(`${name} to respond`, () => probe!.status(500), wait);
+    const ask = (): Promise<unknown> =>
+      probe!.status(500).catch((error: Error) => {
+        this.assertNotStuck(name);
+        throw error;
+      });
+    return this.retry(`${name} to respond`, ask, wait);
   }
 
   private async retry(what: string, work: () => unknown, wait: StartWait): Promise<void> {
@@ -298,6 +326,10 @@ export abstract class RunningMembers<Placed extends PlacedMember = PlacedMember>
       throw new WaitTimeout(`${what}: ${String(error.cause)}`, limitMs, { cause: error.cause });
     }
   }
+}
+
+function sizeOf(file: string | undefined): number {
+  return file ? (statSync(file, { throwIfNoEntry: false })?.size ?? 0) : 0;
 }
 
 function currentState({ name, clientUrl, ports, unit }: PlacedMember): Member {

@@ -11,6 +11,8 @@ export interface PortLayout {
   readonly listensOnOwnEntry?: boolean;
   /** Members listen at 127.0.0.2, on their proxies' ports. Needs `command`. Default false. */
   readonly samePorts?: boolean;
+  /** How many ports after each one are kept free, for a store that derives its own. Default 0. */
+  readonly nextPorts?: number;
 }
 
 const layoutSchema: Schema<PortLayout> = {
@@ -18,6 +20,7 @@ const layoutSchema: Schema<PortLayout> = {
   ports: portNamesProblem,
   listensOnOwnEntry: 'a boolean',
   samePorts: 'a boolean',
+  nextPorts: integerUpTo(9),
 };
 
 export const layoutNames = Object.keys(layoutSchema) as readonly (keyof PortLayout)[];

@@ -214,7 +214,7 @@ export interface Cluster {
 /** What every client needs: credentials, the latency and, on a live cluster, a request filter. */
 export type StoreAccess = Pick<
   EtcdClientOptions,
-  'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey' | 'latency' | 'tap' | 'leavesOut'
+  'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey' | 'latency' | 'tap' | 'leavesOut' | 'route'
 >;
 
 /** A feature that a row of the conformance table has shown to be broken. */

@@ -6,6 +6,7 @@
 import { rangeOfAllKeys } from '../../../models/oracle/requests';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { sum } from '../../../src/base/helpers/lists';
+import { shortened } from '../../../src/base/helpers/words';
 import { op, type RequestOf } from '../../../src/history';
 import { brokenFields } from '../../cluster/targets/flaws';
 import { observedCrash, scriptOf } from '../../stage/script/script';
@@ -22,7 +23,12 @@ import {
 } from '../format/plan';
 import { objectList } from '../draw/requests';
 import { isSelfExplaining, symptomsOfField, type Symptom } from '../format/symptoms';
-import { describeCluster, featuresOfCluster, featuresOfStep } from '../format/traits';
+import {
+  describeCluster,
+  describePlanned,
+  featuresOfCluster,
+  featuresOfStep,
+} from '../format/traits';
 import { adoptState } from './probing/adoption';
 import { Background } from './sending/background';
 import { CaseHistory } from './caseHistory';
@@ -40,6 +46,7 @@ import { Membership } from './acting/membership';
 import { assertNoWriteMissing, kindOfMissedWrites } from './probing/missedWrites';
 import { isKeyRequest } from './checking/replay/recording';
 import { Model } from './checking/model';
+import { describeReply } from './checking/responses';
 import { Probes } from './probing/probes';
 import { Declined } from './acting/rebuild';
 import { Requester } from './sending/requester';
@@ -67,8 +74,17 @@ export async function runCase(
   return await new Case(plan, execution, watches, options).run();
 }
 
+const EXCHANGE_LENGTH_MAX = 300;
+
 const endsModel = (step: Step): boolean => isRequest(step) && (isOpaque(step) || 'clients' in step);
 const isKeyStep = (step: Step): boolean => isRequest(step) && isKeyRequest(step);
+
+function whyLost({ firstUnexplained: first }: Model): string {
+  if (first === undefined) return 'the model cannot follow the requests of other clients';
+  const exchange = `${describePlanned(first.request)} -> ${describeReply(first.reply)}`;
+  const text = shortened(exchange, EXCHANGE_LENGTH_MAX);
+  return `the model could not follow the store from this response on: ${text}`;
+}
 
 class Case {
   private readonly model: Model;
@@ -164,8 +180,7 @@ class Case {
     };
     const mayLoseTrack = plan.steps.some((step) => endsModel(step) || needsTraffic(step));
     const isLost = (!model.isOn || model.adoptedAt > 0) && !mayLoseTrack;
-    const { unsupported, shortfall = isLost ? 'the model lost track of the store' : undefined } =
-      requester;
+    const { unsupported, shortfall = isLost ? whyLost(model) : undefined } = requester;
     const { lines, used } = execution;
     const { resolved, unsynced, lost } = this.faultSteps;
     const steps = plan.steps.map((step) => resolved.get(step) ?? step);

@@ -26,6 +26,8 @@ export interface ShrinkOptions extends ShrinkLimits {
   readonly lookaheadOf?: (plan: Plan) => number;
   /** The runner's own request that failed. It may need no step of the plan. */
   readonly request?: Step | undefined;
+  /** Returns a plan with only some of its steps. Default: those stay as they are. */
+  readonly withSteps?: (plan: Plan, kept: readonly Step[]) => Plan;
   /** What was unsynced at the last power failure of a plan that has failed. */
   readonly unsyncedIn?: (plan: Plan) => Unsynced | undefined;
 }
@@ -73,8 +75,8 @@ export async function shrinkPlan(
     before = shrinker.best;
     await shrinker.tryParts(
       ({ steps }) => steps,
-      (plan, steps) => ({ ...plan, steps }),
-      shiftRevisions,
+      options.withSteps ?? ((plan, steps) => ({ ...plan, steps })),
+      options.withSteps ? undefined : shiftRevisions,
     );
     await shrinker.tryAny((plan) => simplerClusters(plan, sizes));
     await shrinker.tryParts(

@@ -5,7 +5,7 @@ import type { ApiTable, TargetReport } from '../../../reports';
 import { compareRecords } from '../../suites/record/compareRecords';
 import type { Part, Recording, StoredPart, StoredRecord } from '../../suites/record/facts';
 import { partsOf } from '../../suites/record/parts';
-import { rowsPart } from '../../suites/record/parts/rows';
+import { hasRecentRows, rowsPart } from '../../suites/record/parts/rows';
 import { storedPlanOf, withPlansOf } from '../../suites/record/parts/storedPlans';
 import { forEachPart, Recorder } from '../../suites/record/recorder';
 import { mergedRuns } from '../../suites/record/stored/mergedRuns';
@@ -35,12 +35,22 @@ export interface Validation {
   readonly doubt?: string | undefined;
 }
 
+const OLDER_RECORD = 'the stored record is older than this row; --update-known adds it';
+
 /** Unlike that of `verify`, this table is made with the users of `--auth`. */
-function validatedBuild(choice: TargetChoice, signal: AbortSignal): Build {
+function validatedBuild(
+  choice: TargetChoice,
+  signal: AbortSignal,
+  whyNoRecentRows?: string,
+): Build {
   const makeCluster: Build['makeCluster'] = (directory, options) =>
     makeTarget(choice, directory, options, signal);
   const table: Build['table'] = async (options) =>
-    validateFully({ ...options, ...(await clustersOf(makeCluster, options.directory)) });
+    validateFully({
+      ...options,
+      whyNoRecentRows,
+      ...(await clustersOf(makeCluster, options.directory)),
+    });
   return { ...buildOf(choice, signal), table };
 }
 
@@ -96,7 +106,9 @@ export async function validateWithRecord(
 ): Promise<Validation> {
   const { profile, signal } = options;
   const parts = withPlansOf(baseline, partsOf(options.target, profile));
-  await using build = validatedBuild(options.target, signal);
+  // An unchanged store must equal its record, even if a later version has rows that it fails.
+  const why = hasRecentRows(baseline, profile) ? undefined : OLDER_RECORD;
+  await using build = validatedBuild(options.target, signal, why);
   const target = new Recorder(build, options);
   options.onProgress('making the table');
   const validated = await tableOf(target, signal);

@@ -32,6 +32,9 @@ export function tableTest(titles?: readonly string[]): Test {
             only: idsOf(named.some(({ isSummary }) => isSummary) ? safe : named),
             directory: join(settings.directory, API),
             signal,
+            // A rerun only asks whether its rows still fail.
+            shrinks: titles === undefined,
+            clusterForScript: build.choice.kind === 'endpoints' ? undefined : build.makeCluster,
             onProgress: (done, total) => report(`${API}: ${done} of ${total} rows`, done / total),
           }));
         // In a comparison, both builds must get the same requests, and the other one excuses them.

@@ -17,6 +17,8 @@ export type Correct =
   /** It is served. This proves nothing if the store served it with the defect too. */
   | { readonly type: 'served' }
   | { readonly type: 'response'; readonly message: Message }
+  /** The response has these keys and values, whatever their revisions are. */
+  | { readonly type: 'values'; readonly message: Message }
   /** The offending watch stays open, and gets exactly these events from the revision `start` on. */
   | { readonly type: 'events'; readonly start: number; readonly message: Message }
   /** The reads from the defect on give the same response at every member. */

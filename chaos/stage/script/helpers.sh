@@ -204,8 +204,25 @@ lead() {
   move=(maintenance/transfer-leadership "{\"targetID\":\"${!id}\"}")
   [ "$CLIENT" = curl ] || move=(move-leader "$(printf %x "${!id}")")
   for other in "${@:2}"; do ready "$other"; request "$other" "${move[@]}"; done >/dev/null
+  # A store that cannot transfer its leadership elects again when its leader is restarted.
+  for _ in {1..8}; do
+    leads "$1" && { echo "$1 leads"; return; }
+    for other in "${@:2}"; do
+      leads "$other" || continue
+      signal "$other" KILL
+      retry has_other_leader "$1" "$other"
+      start "$other"
+      ready "$other"
+      break
+    done
+  done
+  doubt "$1 did not become the leader"
+}
+leads() { identify "$1"; [ "$(field leader)" = "$(field member_id)" ]; }
+has_other_leader() {
+  local old=$2_id
   identify "$1"
-  [ "$(field leader)" = "${!id}" ] && echo "$1 leads" || doubt "$1 did not become the leader"
+  [[ $(field leader) != "${!old}" && $(field leader) =~ [1-9] ]]
 }
 
 # essence FIELDS: prints these fields of the responses on its input, whichever client wrote them.
@@ -224,6 +241,10 @@ is_served() {
   [[ $first =~ ^(\{|compacted) && $response != *'no response' ]] &&
     [[ ! $first =~ ^\{\"(error|code)\"|\"created\":\ ?true.*\"canceled\" ]]
 }
+has_values() {
+  is_served && [ "$(essence 'key|value' <<<"$response")" = "$(essence 'key|value' <<<"$1")" ]
+}
+lacks_values() { is_served && ! has_values "$1"; }
 has_error() { [[ ${response//\\\"/\"} = *"$1"* ]]; }
 is_store_error() { ! is_served && [[ $response =~ (etcdserver|auth|mvcc|grpc):\  ]]; }
 # is_rejected TEXT...: the store has decided against the request, with one of these errors.

@@ -25,7 +25,7 @@ const outcomes = ['not reproduced', 'reproduced'] as const;
 
 /** Runs a script on free ports. Returns nothing if the signal stops it. */
 export async function runScript(
-  { text = '', portCount = 0 }: Script,
+  { text = '', portCount = 0, nextPortCount }: Script,
   signal?: AbortSignal,
   { argv = [], environment: own }: Launch = {},
 ): Promise<ScriptRun | undefined> {
@@ -39,7 +39,7 @@ export async function runScript(
     // A companion may run as another user, who must reach its directory.
     chmodSync(directory, 0o711);
     const inputs = scriptInputs.get(text) ?? [];
-    const PORTS = (await ports.take(portCount)).join(' ');
+    const PORTS = (await ports.take(portCount, nextPortCount)).join(' ');
     const environment = {
       ...Object.fromEntries(inputs),
       CONTROL: '',

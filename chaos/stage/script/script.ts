@@ -135,9 +135,10 @@ class Writer {
     }
   }
 
-  script(): Required<Pick<Script, 'text' | 'portCount' | 'variables' | 'client'>> {
+  script(): Script & { readonly text: string } {
     const { steps, ports, transcript, variables } = this;
     const { logText } = this.observed;
+    const { nextPortCount } = transcript;
     this.writeSteps();
     const binary = variables.word(binaryOf(steps.find((step) => step.type === 'start')!.program));
     const helpers = readFileSync(join(packageDirectory(), 'chaos/stage/script/helpers.sh'), 'utf8');
@@ -153,7 +154,7 @@ class Writer {
       `MEMBERS='${members.join(' ')}'`,
       `CONTENTS='${comparedFields().join('|')}'`,
       `CLIENT=${clientOf(transcript)}`,
-      `PORTS=\${PORTS:-${ports.map((_, i) => FIRST_PORT + i).join(' ')}}`,
+      `PORTS=\${PORTS:-${ports.map((_, i) => FIRST_PORT + i * (nextPortCount + 1)).join(' ')}}`,
       `read -r ${ports.join(' ')} _ <<<"$PORTS"`,
       logText === undefined ? 'unset CRASH' : `CRASH=${shellWord(logText)}`,
       `STORE_VARIABLES=${shellWord(STORE_VARIABLES)}`,
@@ -163,7 +164,8 @@ class Writer {
       helpers,
     ].join('\n');
     scriptInputs.set(text, variables.inputs);
-    return { text, portCount: ports.length, variables: names, client: clientOf(transcript) };
+    const needs = { portCount: ports.length, ...(nextPortCount > 0 && { nextPortCount }) };
+    return { text, ...needs, variables: names, client: clientOf(transcript) };
   }
 
   private writeSteps(): void {

@@ -75,6 +75,8 @@ export function verdictLines(step: Exchange, options: VerdictOptions): readonly 
   if (error !== undefined)
     lines.push(`defect_if has_error ${options.variables.word(error, step.rpc)}`);
   else if (correct?.type === 'rejection') lines.push('defect_if is_served');
+  else if (correct?.type === 'values')
+    lines.push(`defect_if lacks_values ${json(correct.message)}`);
   else if (options.isConcurrent) throw new NotExpressible('requests that race for revisions');
   else {
     const texts = responses.map(json).join(' ');
@@ -86,6 +88,7 @@ export function verdictLines(step: Exchange, options: VerdictOptions): readonly 
 
 function conditionOf(correct: Correct, json: (message: Message) => string): string {
   if (correct.type === 'rejection') return `is_rejected ${correct.texts.map(shellWord).join(' ')}`;
+  if (correct.type === 'values') return `has_values ${json(correct.message)}`;
   if (correct.type === 'events') return `has_events ${correct.start} ${json(correct.message)}`;
   return correct.type === 'response' ? `matches ${json(correct.message)}` : 'is_served';
 }

@@ -1,6 +1,7 @@
 /** All cluster tests: short ones (situations) for `verify`, long ones (scenarios) for `chaos`. */
 import { crashes, shortCrashSweep } from '../searches/crashes/crashes';
 import { corruption } from '../searches/corruption/corruption';
+import { acknowledgedKeySituations } from './durability/acknowledgedKeys';
 import { allFaultsScenario, faultScenarios } from './durability/faultRuns';
 import { pairSituations } from './durability/pairs';
 import { exploreScenario } from '../searches/explore/explore';
@@ -40,6 +41,7 @@ export type { Scenario } from '../harness/scenario';
 
 export const situations: readonly Situation[] = [
   shortCrashSweep,
+  ...acknowledgedKeySituations,
   ...savedSituations,
   ...[...watchStartSituations, ...watchResponseSituations].map(withAftermathChecks),
   ...membershipSituations,

@@ -20,6 +20,10 @@ export interface Situation extends ClusterTest<TestVerdict, EarlierDefects>, Fai
   readonly runs?: number;
   /** Whether a run reproduces its own failure, so that no second one is needed. Default false. */
   readonly replaysFailures?: boolean;
+  /** Whether it needs no comparison of all keys after a restart. Default false. */
+  readonly comparesOwnKeys?: boolean;
+  /** The names of its own kind of failure. Default: the signature is its name. */
+  readonly names?: Partial<Pick<Finding, 'signature' | 'breaks'>>;
 }
 
 /** What the situations share in which ordinary clients overload or misuse a single member. */

@@ -79,7 +79,7 @@ export async function runSituation(
     makeCluster,
     timeoutMs: TIMEOUT_MS,
     // A search checks each of its attempts by itself.
-    comparedKeys: hasTag(situation, 'search') ? undefined : keys,
+    comparedKeys: hasTag(situation, 'search') || situation.comparesOwnKeys ? undefined : keys,
     directory: join(options.directory, `${name}-${attempt}`),
     onNotice: (text) => options.onNotice?.(`${name}: ${text}`),
   });
@@ -134,10 +134,11 @@ function withPostChecks(situation: Situation): Situation {
       if (isFromPlan && stage.options.signal?.aborted) return judgement;
       // An abort ends waits early, so a verdict that comes after it proves nothing.
       stage.options.signal?.throwIfAborted();
-      const worse = isFromPlan ? undefined : worseInHistory(situation, stage, judgement);
+      const isPlain = isFromPlan || situation.comparesOwnKeys;
+      const worse = isPlain ? undefined : worseInHistory(situation, stage, judgement);
       if (worse !== undefined) return worse;
       if (!isFromPlan) skipIfLeftOut(stage, judgement.verdict);
-      judgement = await stage.restartCheck!.after(judgement);
+      judgement = (await stage.restartCheck?.after(judgement)) ?? judgement;
       if (judgement.verdict === 'unknown') return (await hangInScript(stage)) ?? judgement;
       if (judgement.verdict !== 'fail') return judgement;
       await pause(EXIT_NOTICE_MS, stage.signal);
@@ -188,6 +189,7 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Si
   const request = step === undefined ? '' : `${member}${step.text} -> `;
   const finding = findingOf(kind, {
     ...signaturesOf(situation, failure),
+    ...(failure.kind === undefined && situation.names),
     observed: `${request}${actual}; expected: ${expected}`,
     actual,
     expected,
@@ -200,7 +202,7 @@ function failureOf(situation: Situation, stage: Stage, failure: FailVerdict): Si
   const script = scriptOf(stage.cluster.transcript, {
     // A script compares responses, and not how much time or memory they took.
     sinceMs: kind.category === 'resources' ? undefined : stage.sendTimeOf(mark),
-    correct: kind.category === 'access' ? denial : undefined,
+    correct: failure.correct ?? (kind.category === 'access' ? denial : undefined),
   });
   const lines = [...stage.trace(mark, failure.proof), ...comparisonLines(actual, expected)];
   return { finding, lines, script, lacksResponse: typeof mark === 'object' && !hasResponse(mark) };

@@ -58,6 +58,7 @@ export class ClusterSampler implements Sampler, Disposable {
     if (names.length > 1 && cluster.capabilities.has('leader')) {
       await sampler.addMember('leader', await stage.leader());
       await sampler.addMember('follower', await stage.follower());
+      await sampler.writeAtFollower();
       sampler.canElect = await sampler.acceptsTransfers();
     } else await sampler.addMember('member', names[0]!);
     await sampler.fillLog();
@@ -198,6 +199,12 @@ export class ClusterSampler implements Sampler, Disposable {
   private addMember(role: Role, name: string): Promise<void> {
     const { cluster, names } = this.stage;
     return this.add(role, () => cluster.members()[names.indexOf(name)]!);
+  }
+
+  /** The cluster's route learns from this whether the round trips can go to a follower. */
+  private async writeAtFollower(): Promise<void> {
+    const endpoint = this.stage.names.indexOf(this.processes.get('follower')!.name);
+    await this.client?.deleteRange({ key: OWN_KEY }, { endpoint });
   }
 
   private async acceptsTransfers(): Promise<boolean> {

@@ -1,6 +1,7 @@
 /** The errors that end a row, and say that its behaviour does not work. */
 import { isUnsupported, type WatchEnd } from '../../../src/etcd/client';
 import { etcdErrors } from '../../../src/etcd/client/etcdErrors';
+import { isNotLeader } from '../../../src/etcd/client/leaderRoute';
 import { noResponseCodes } from '../../stage/session';
 
 const internalCodes = ['internal', 'unknown', 'dataLoss'];
@@ -14,6 +15,8 @@ export class RequestFailed extends Error {
   readonly isUnsupported: boolean;
   /** Whether the store has failed, as opposed to declining the request. */
   readonly isInternal: boolean;
+  /** Whether the member has declined only because it does not lead. */
+  readonly isOfFollower: boolean;
   readonly code: WatchEnd['code'];
   readonly reason: WatchEnd['reason'];
 
@@ -25,7 +28,8 @@ export class RequestFailed extends Error {
     this.reason = failure.reason;
     this.code = code;
     this.isRejection = isRejection(failure);
-    this.isUnsupported = isUnsupported(failure) || LACKS.test(error);
+    this.isOfFollower = isNotLeader(failure);
+    this.isUnsupported = !this.isOfFollower && (isUnsupported(failure) || LACKS.test(error));
     this.isInternal = internalCodes.includes(code) && !this.isUnsupported;
   }
 }
@@ -51,7 +55,8 @@ export class Late extends Error {}
 
 /** Whether the store rejected a request; etcd uses `unavailable` for some rejections too. */
 export function isRejection({ code, error }: WatchEnd): boolean {
-  return etcdErrors.get(error)?.isRejection === true || !noResponseCodes.has(code);
+  const isOfEtcd = etcdErrors.get(error)?.isRejection === true;
+  return isOfEtcd || !noResponseCodes.has(code) || isNotLeader({ error });
 }
 
 /** Returns undefined if a request that a row can do without is rejected, or left out. */

@@ -11,8 +11,8 @@ import { traceOf } from '../../stage/trace';
 import { DELETIONS, featuresOf, type Flaw } from '../../cluster/targets/flaws';
 import { progressIntervalMsOf } from '../../cluster/targets/progressInterval';
 import { unsupportedReason } from '../../cluster/targets/target';
-import { Late, RequestFailed, SetUpFailed, Untestable } from './assertions';
-import { Audit } from './audit';
+import { Late, LeftOut, RequestFailed, SetUpFailed, Untestable } from './assertions';
+import { Audit, type AuditedStep } from './audit';
 import { mismatchesOfHistory, type Mismatch } from './mismatches';
 import type { RowDefinition } from './rowDefinition';
 import { RowContext, type Deviation, type WriteMode } from './rowContext';
@@ -24,6 +24,7 @@ export interface Attempt {
   /** How the response differs, or why the request was rejected or not sent. */
   readonly how?: string;
   readonly dependents?: Deviation['dependents'];
+  readonly isUnrecorded?: Deviation['isUnrecorded'];
   /** Set if the machine was too busy for a result. */
   readonly isBusy?: true;
   /** Set if the missing response is one of a watch, at a member that serves reads. */
@@ -32,12 +33,20 @@ export interface Attempt {
   readonly isPatient?: boolean;
   /** Set if the row did not get beyond its set-up. */
   readonly isOfSetUp?: true;
+  /** Set if it needs a feature that another row has shown to be broken. */
+  readonly isLeftOut?: true;
+  /** Set if a follower has rejected a request because it does not lead. */
+  readonly isOfFollower?: true;
   /** The gRPC code of the error that has ended the row. */
   readonly code?: string | undefined;
-  /** Where the store differs from the model. `blame.ts` decides which row that fails. */
+  /** Where the store differs from the model. `owners.ts` decides which row that fails. */
   readonly mismatches?: readonly Mismatch[];
   /** The one for which the row is wrong. */
   readonly mismatch?: Mismatch;
+  /** The requests that only one of the store and the model has rejected. */
+  readonly disputes?: readonly Mismatch[];
+  /** What a plan of the row would send, if the row did not work. */
+  readonly steps?: readonly AuditedStep[];
   /** The features of the requests that were sent. */
   readonly used?: readonly string[];
   /** All messages, if the attempts are traced. */
@@ -94,7 +103,7 @@ export class Attempts {
     const endpoint = await this.findLeader();
     const number = ++this.count;
     const isKubernetes = writeMode === 'kubernetes';
-    const layout = layoutOf(number, isKubernetes, this.isAwkward);
+    const layout = layoutOf(number, isKubernetes, this.isAwkward && !row.isPlan);
     const root = stage.storeKey(layout.root);
     const prefix = root + layout.folder;
     const neighbours = layout.neighbours.map((name) => root + name);
@@ -109,6 +118,7 @@ export class Attempts {
       tap: this.isTraced ? bothTaps(tracingTap(trace), collecting) : collecting,
     });
     const audit = new Audit(root, isKubernetes, prefix);
+    audit.leader = endpoint;
     const ctx = new RowContext(client, prefix, leaseId, {
       source: row.source,
       writeMode,
@@ -117,7 +127,7 @@ export class Attempts {
       hasLogin: access.login !== undefined,
       headerless: this.headerless,
       progressMs: progressIntervalMsOf(stage.cluster),
-      flaws: this.flaws,
+      flaws: row.isPlan ? [] : this.flaws,
       endpoint,
       isPatient,
       calls,
@@ -136,13 +146,13 @@ export class Attempts {
       calls.length = 0;
       await row.run(ctx);
       ownCalls = [...calls];
-      if (audit.latest > 0) await readBack(ctx, neighbours);
+      if (audit.latest > 0 && !row.isPlan) await readBack(ctx, neighbours);
       attempt = ctx.deviation ? { result: 'differs', ...ctx.deviation } : workingAttempt(ctx);
     } catch (error) {
       attempt = attemptOf(error as Error);
     }
     return {
-      ...withEvidence(attempt, ctx, recorder),
+      ...withEvidence(attempt, row, ctx, recorder),
       used: [...ctx.used],
       isPatient,
       ...(this.isTraced && { trace }),
@@ -192,13 +202,29 @@ function observeFeatures(ctx: RowContext): void {
 }
 
 /** Adds the mismatches and the requests, unless nothing is wrong. */
-function withEvidence(attempt: Attempt, ctx: RowContext, recorder: HistoryRecorder): Attempt {
+function withEvidence(
+  attempt: Attempt,
+  row: RowDefinition,
+  ctx: RowContext,
+  recorder: HistoryRecorder,
+): Attempt {
   const { audit, isKubernetes, plan } = ctx;
   const history = recorder.history();
   const mismatches = [...mismatchesOfHistory(history, isKubernetes), ...audit.mismatches];
-  if (attempt.result === 'works' && mismatches.length === 0) return attempt;
-  const { lines } = withSteps(traceOf(history, [], { from: 0, namesMembers: false }));
-  return { ...attempt, mismatches, plan, requests: audit.requests, lines };
+  const { disputes, steps, requests } = audit;
+  const isRight = attempt.result === 'works' && mismatches.length === 0;
+  if (isRight && !(row.isPlan && disputes.length > 0)) return attempt;
+  // A plan asks for a status only to find a follower.
+  const operations = history.operations.filter(
+    ({ f }) => !row.isPlan || f !== 'Maintenance.Status',
+  );
+  const { lines } = withSteps(
+    traceOf({ ...history, operations }, [], {
+      from: 0,
+      namesMembers: steps.some((step) => step.isAtFollower),
+    }),
+  );
+  return { ...attempt, mismatches, disputes, steps, plan, requests, lines };
 }
 
 function workingAttempt({ leftOut }: RowContext): Attempt {
@@ -212,12 +238,14 @@ function attemptOf(error: Error): Attempt {
   if (error instanceof Late) return { result: 'noResponse', how: error.message, isLate: true };
   if (error instanceof SetUpFailed)
     return { result: 'notTested', how: error.message, isOfSetUp: true, code: error.code };
+  if (error instanceof LeftOut) return { result: 'notTested', how: error.message, isLeftOut: true };
   if (error instanceof Untestable) return { result: 'notTested', how: error.message };
   if (!(error instanceof RequestFailed)) return { result: 'wrong', how: error.message };
   // Our own client blocked this request to protect a live cluster; the store never saw it.
   if (error.reason === 'blocked') return { result: 'notTested', how: WITHHELD_REASON };
   const { isRejection, isInternal, isUnsupported, message: how, code } = error;
   if (!isRejection) return { result: 'noResponse', how };
+  if (error.isOfFollower) return { result: 'wrong', how, isOfFollower: true };
   return {
     result: isInternal ? 'wrong' : 'unsupported',
     how,

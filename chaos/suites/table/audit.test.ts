@@ -2,7 +2,8 @@
 import { op, type EtcdKeyValue, type EtcdRequest } from '../../../src/history';
 import { create } from '../../../src/etcd/kubernetes/requests';
 import { Audit } from './audit';
-import { unexplainedSetUp, withBlame } from './blame';
+import { withOwners } from './owners';
+import { unexplainedSetUp } from './results';
 import { mismatchOf } from './mismatches';
 import type { Row } from './profiles';
 import type { Outcome } from './validation';
@@ -93,6 +94,7 @@ describe('the audit', () => {
       name: 'a watch',
       request: { key: 'r/', end: 'r/z', revision: 70 },
       next: 0,
+      sentMs: 0,
       events: received.flatMap((kv) => (typeof kv === 'number' ? [] : { type: 'put', kv })),
       responses: received.map((one) => (typeof one === 'number' ? progress(one) : eventOf(one))),
     });
@@ -100,14 +102,14 @@ describe('the audit', () => {
   });
 });
 
-describe('the blame', () => {
+describe('a mismatch', () => {
   const ofPast = mismatchOf(list({ revision: 1 }), 'kvs');
   const ofPastPage = mismatchOf(list({ revision: 1, limit: 1 }), 'count');
   const ofGet = mismatchOf(op.range('a'), 'kvs');
   const entry = (title: string, outcome: Partial<Outcome>, row?: Partial<Row>) =>
     [{ title, ...row } as Row, { result: 'works', ...outcome }] as const;
   const wrongOf = (...all: readonly (readonly [Row, Outcome])[]) =>
-    withBlame(all).flatMap(([{ title }, { result }]) => (result === 'wrong' ? title : []));
+    withOwners(all).flatMap(([{ title }, { result }]) => (result === 'wrong' ? title : []));
   const page = entry('page', { mismatches: [ofPastPage] });
   const get = entry('get', { mismatches: [ofGet] });
 

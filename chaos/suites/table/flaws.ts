@@ -2,8 +2,8 @@
 import { isFailedRow } from '../../../reports/result/apiRows';
 import { DELETIONS, FIELD, PROGRESS, type Flaw } from '../../cluster/targets/flaws';
 import type { ProfileName } from '../../stage/workloads/profile';
-import type { Entry } from './blame';
 import { isCommon, type Mismatch } from './mismatches';
+import type { Entry } from './validation';
 
 /** A hang or a crash is left to the supervisor, and breaks no feature. */
 export function failedAmong(all: Iterable<Entry>, profile: ProfileName): readonly Entry[] {

@@ -7,7 +7,9 @@ import { shortened } from '../../../src/base/helpers/words';
 import type { OperationRequest } from '../../../src/etcd/client';
 import type { EtcdKeyValue, History, TxnOutput, WatchLog } from '../../../src/history';
 import { DELETIONS, featuresOf, REPLAY } from '../../cluster/targets/flaws';
+import type { Correct } from '../../stage/script/correct';
 import { differingFields } from './assertions';
+import { withoutStems } from './values';
 
 export interface Mismatch {
   /** The wrong field, or the violated rule. */
@@ -21,6 +23,22 @@ export interface Mismatch {
   readonly how: string;
   /** The kind of defect, if the workloads have a name for it. */
   readonly kind?: FindingKind;
+  /** Set if a plan can show it. */
+  readonly evidence?: Evidence;
+}
+
+export interface Evidence {
+  /** How many of the audit's steps lead up to the mismatch. */
+  readonly stepCount: number;
+  /** When the offending request was sent, on the clock of `performance`. */
+  readonly sentMs: number;
+  readonly actual: string;
+  readonly expected: string;
+  readonly correct: Correct;
+  /** For a request that is valid: the code with which the store has rejected it. */
+  readonly error?: string;
+  /** For a transaction: whether its comparisons hold. */
+  readonly hadToSucceed?: boolean;
 }
 
 /** What one watch has received. */
@@ -29,6 +47,7 @@ export interface SeenWatch extends WatchLog {
   readonly responses: WatchLog['responses'][number][];
   /** The revision after the last write of the row before the watch. */
   readonly next: number;
+  readonly sentMs: number;
 }
 
 const VALUE_LENGTH_MAX = 20;
@@ -46,6 +65,10 @@ const askedBy: Readonly<Record<string, RegExp>> = {
 export function isCommon({ field, features }: Pick<Mismatch, 'field' | 'features'>): boolean {
   const option = askedBy[field];
   return option ? !features.some((one) => option.test(one)) : COMMON.test(field);
+}
+
+export function topicOf({ field, topic }: Mismatch): string {
+  return [field, ...topic].join();
 }
 
 /** Whether the defect behind one mismatch would cause the other too. */
@@ -159,7 +182,7 @@ export function mismatchesOfWatch(
 }
 
 function valueOf({ type, kv }: OracleEvent): string {
-  return type === 'put' ? ` = ${shortened(kv.value, VALUE_LENGTH_MAX)}` : '';
+  return type === 'put' ? ` = ${shortened(withoutStems(kv.value), VALUE_LENGTH_MAX)}` : '';
 }
 
 /** An event may have a wrong revision or a wrong value. With both, it is another event. */

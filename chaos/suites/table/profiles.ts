@@ -1,6 +1,8 @@
 /** The rows of the conformance table of each profile, in display order. */
 import type { Category } from '../../../models/check';
 import type { ProfileName } from '../../stage/workloads/profile';
+import { rangeBoundaryRows, revisionBoundaryRows, watchBoundaryRows } from './rows/boundaryRows';
+import { claimRows, compactionClaimRows } from './rows/claimRows';
 import { eventRows } from './rows/eventRows';
 import { followerRows } from './rows/followerRows';
 import { keyRows, objectKeyRows } from './rows/keyRows';
@@ -12,7 +14,7 @@ import { maintenanceRows } from './rows/maintenanceRows';
 import { memberRows } from './rows/memberRows';
 import { orderRows } from './rows/orderRows';
 import { periodicRows } from './rows/progressRows';
-import type { RowDefinition, RowDefinitions } from './rowDefinition';
+import { allWith, type RowDefinition, type RowDefinitions } from './rowDefinition';
 import { rowIds } from './rowIds';
 import { streamRows } from './rows/streamRows';
 import { txnRows } from './rows/txnRows';
@@ -29,6 +31,10 @@ export interface Row extends RowDefinition {
 
 type Area = readonly [name: string, rows: RowDefinitions, category?: Category];
 
+function recent(...groups: readonly RowDefinitions[]): RowDefinitions {
+  return allWith({ isRecent: true }, Object.fromEntries(groups.flatMap(Object.entries)));
+}
+
 /** Kubernetes relies on each of its rows, so a wrong one is more than a difference of the API. */
 const areas: Readonly<Record<ProfileName, readonly Area[]>> = {
   etcd: [
@@ -38,14 +44,15 @@ const areas: Readonly<Record<ProfileName, readonly Area[]>> = {
     ['leases', leaseRows],
     ['members, maintenance, users', { ...memberRows, ...maintenanceRows, ...userRows }],
     ['awkward keys', keyRows, 'reads'],
-    ['order', orderRows, 'events'],
+    ['boundaries', recent(revisionBoundaryRows, rangeBoundaryRows, watchBoundaryRows), 'reads'],
+    ['order', { ...orderRows, ...recent(claimRows) }, 'events'],
     ['followers', followerRows, 'reads'],
   ],
   kubernetes: [
     ['objects', objectRows, 'reads'],
-    ['lists', { ...listRows, ...streamRows }, 'reads'],
+    ['lists', { ...listRows, ...recent(revisionBoundaryRows), ...streamRows }, 'reads'],
     ['watches', informerRows, 'events'],
-    ['compaction and status', compactionRows],
+    ['compaction and status', { ...compactionRows, ...recent(compactionClaimRows) }],
     ['awkward keys', objectKeyRows, 'reads'],
     ['order', orderRows, 'events'],
     ['followers', followerRows, 'reads'],

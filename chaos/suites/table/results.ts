@@ -1,8 +1,10 @@
 /** Turns a conformance table into check results, by which known.yaml can accept its failures. */
-import { defineCheck, findingOf } from '../../../models';
+import { defineCheck, findingOf, type FindingKind } from '../../../models';
 import {
+  comparisonLines,
   failed,
   inconclusive,
+  offendingAt,
   passed,
   withSteps,
   type ApiTable,
@@ -18,7 +20,7 @@ import type { ProvenFinding } from '../../stage';
 import type { Incident } from '../../stage/supervisor';
 import { isCommon } from './mismatches';
 import type { Row } from './profiles';
-import type { Outcome } from './validation';
+import type { Entry, Outcome } from './validation';
 
 export type Outcomes = ReadonlyMap<Row, Outcome>;
 
@@ -30,6 +32,8 @@ export interface Validated {
 }
 
 export const API = 'api';
+/** The trait of a finding that needs concurrent requests. */
+export const RACE = 'race';
 
 export const behavioursCheck = defineCheck({
   ...kinds.wrongResponse,
@@ -60,23 +64,77 @@ export function failureOfRow(
   return findingOfRow(row, outcome, profile);
 }
 
-function findingOfRow(row: Row, outcome: Outcome, profile: ProfileName): ProvenFinding {
-  const { area, title, category, source } = row;
-  const { result, how = '', lines = [], isLate, mismatch } = outcome;
-  const unserved = result === 'unsupported' ? kinds.rejected : kinds.broken;
+function kindOf(row: Row, outcome: Outcome, profile: ProfileName): FindingKind {
+  const { result, isLate, isOfFollower, mismatch } = outcome;
+  if (result === 'unsupported' || isOfFollower) return kinds.rejected;
+  if (result !== 'wrong' && !(isLate && row.category !== 'api')) return kinds.broken;
   // Only Kubernetes, which reads few fields, depends on each of them.
   const isMild = profile === 'etcd' && mismatch && isCommon(mismatch) && !mismatch.kind;
-  const wrong = { ...kinds.wrongResponse, category: isMild ? 'api' : category } as const;
-  const kind = result === 'wrong' || (isLate && category !== 'api') ? wrong : unserved;
-  const finding = findingOf(kind, {
+  return { ...kinds.wrongResponse, category: isMild ? 'api' : row.category };
+}
+
+/** A concurrent row without a plan has not failed when its requests were sent one by one. */
+function isRace({ isConcurrent, needsFollowers }: Row, { result, shrunk }: Outcome): boolean {
+  return isConcurrent === true && !needsFollowers && result === 'wrong' && shrunk === undefined;
+}
+
+function titleOf(row: Row, outcome: Outcome): string {
+  if (outcome.isOfFollower) return 'A follower rejects requests, instead of passing them on';
+  const subject = isRace(row, outcome) ? 'A race' : capitalized(row.area);
+  const fact = rowFacts[outcome.result] ?? 'gets no response';
+  return outcome.shrunk?.title ?? `${subject}: "${row.title}" ${fact}`;
+}
+
+/** One race can show in many ways, and no plan tells those apart. The link excuses none of them. */
+function withRacesJoined(all: readonly ProvenFinding[]): readonly ProvenFinding[] {
+  const [first, ...others] = all.filter(({ finding }) => finding.traits?.includes(RACE));
+  const explainedBy = first?.finding.signature;
+  return all.map((one) =>
+    others.includes(one) ? { ...one, finding: { ...one.finding, explainedBy: explainedBy! } } : one,
+  );
+}
+
+function findingOfRow(row: Row, outcome: Outcome, profile: ProfileName): ProvenFinding {
+  const { how = '', lines = [], shrunk, script, sameAs, formerNames = [] } = outcome;
+  const { actual, expected } = shrunk?.mismatch.evidence ?? {};
+  const finding = findingOf(kindOf(row, outcome, profile), {
     signature: signatureOfRow(row),
-    row: title,
-    title: `${capitalized(area)}: "${title}" ${rowFacts[result] ?? 'gets no response'}`,
-    observed: `${how}; source: ${source}`,
+    row: row.title,
+    title: titleOf(row, outcome),
+    observed: `${shrunk ? `in the row "${row.title}", ` : ''}${how}; source: ${row.source}`,
     trigger: 'client',
+    ...(shrunk && { actual: actual!, expected: expected! }),
+    ...(isRace(row, outcome) && { traits: [RACE] }),
+    ...(sameAs && { explainedBy: signatureOfRow(sameAs) }),
+    ...(formerNames.length > 0 && { aliases: formerNames }),
     ...(profile === 'kubernetes' && { isSentByKubernetes: true }),
   });
-  return { finding, lines };
+  if (shrunk === undefined) return { finding, lines };
+  const isOfWatch = shrunk.mismatch.features[0] === 'watch';
+  const steps = offendingAt(shrunk.lines, isOfWatch ? -1 : shrunk.lines.length - 1);
+  return { finding, lines: [...steps, ...comparisonLines(actual!, expected!)], script };
+}
+
+/** A failed set-up fails no row, so the table is incomplete unless some row reports that error. */
+export function unexplainedSetUp(all: readonly Entry[]): string | undefined {
+  const reported = all.flatMap(([, { result, code }]) =>
+    result === 'wrong' || result === 'unsupported' ? [code] : [],
+  );
+  const [row, outcome] =
+    all.find(
+      ([, { result, isOfSetUp, code }]) =>
+        result === 'notTested' && isOfSetUp && !reported.includes(code),
+    ) ?? [];
+  return row && `in "${row.title}", ${outcome!.how}`;
+}
+
+/** Says why some chosen rows prove nothing, although none of them has failed. */
+export function whyUntested({ table, outcomes }: Validated): string | undefined {
+  const untested = [...outcomes].filter(([, { result }]) => result === 'notTested');
+  const [row, outcome] =
+    untested.find(([, { isLeftOut }]) => isLeftOut || untested.length === outcomes.size) ?? [];
+  if (!row || table.findings.some((one) => isFailedRow(one, table.profile))) return undefined;
+  return `"${row.title}" was not tested: ${outcome!.how}`;
 }
 
 export function resultsOfTable({ table, outcomes, incidents }: Validated): readonly CheckResult[] {
@@ -84,16 +142,15 @@ export function resultsOfTable({ table, outcomes, incidents }: Validated): reado
   const evidence = {
     counts: { behaviours: findings.filter(({ result }) => result === 'works').length },
   };
-  const all = [
-    ...incidents,
-    ...[...outcomes].flatMap((one) => failureOfRow(...one, profile) ?? []),
-  ];
+  const ofRows = [...outcomes].flatMap((one) => failureOfRow(...one, profile) ?? []);
+  const all = withRacesJoined([...incidents, ...ofRows]);
   const distinct = [...groupBy(all, ({ finding }) => finding.signature).values()];
   const results = distinct.map(([first], i) => {
-    const { finding, lines } = first!;
+    const { finding, lines, script } = first!;
     return failed(numbered(behavioursCheck, i + 1), evidence, finding, {
       title: finding.title,
       ...withSteps(lines),
+      ...(script && { script }),
     });
   });
   if (stopReason === undefined)

@@ -11,6 +11,7 @@ import {
 } from '../../../src/etcd/client';
 import { etcdErrors } from '../../../src/etcd/client/etcdErrors';
 import {
+  mapFields,
   op,
   type EtcdKeyValue,
   type EtcdRequest,
@@ -31,12 +32,15 @@ import {
   SetUpFailed,
   Untestable,
 } from './assertions';
-import { Audit } from './audit';
+import { Audit, spansOf } from './audit';
+import { withoutStems, withStem } from './values';
 
 /** A behaviour that is not etcd's, although it violates no document. */
 export interface Deviation {
   readonly how: string;
   readonly dependents: readonly Dependent[];
+  /** Set if a record has the row as one that works, as those of earlier versions do. */
+  readonly isUnrecorded?: true;
 }
 
 /** How rows write their setup keys: with puts or, failing that, Kubernetes-style transactions. */
@@ -70,6 +74,8 @@ export interface RowSettings {
   readonly flaws?: readonly Flaw[];
   /** The member that gets the requests. Default 0. */
   readonly endpoint?: number;
+  /** Whether that member must serve them itself, even if it does not lead. Default false. */
+  readonly isDirect?: boolean;
   /** Whether to wait longer for events, because they have been late before. Default false. */
   readonly isPatient?: boolean;
   /** The calls of this row so far. Default none. */
@@ -94,7 +100,7 @@ export class RowContext {
   readonly leftOut = new Set<string>();
   readonly audit: Audit;
   private readonly writeMode: WriteMode;
-  private leaseCount = 0n;
+  private leaseCount = 0;
 
   constructor(
     readonly client: EtcdClient,
@@ -107,7 +113,8 @@ export class RowContext {
     this.writeMode = settings.writeMode ?? 'puts';
     this.latencyMs = settings.latencyMs ?? 0;
     const timeoutMs = TIMEOUT_MS + TRANSFER_ROUND_TRIPS * this.latencyMs;
-    this.options = { timeoutMs, endpoint: settings.endpoint ?? 0 };
+    const { endpoint = 0, isDirect = false } = settings;
+    this.options = { timeoutMs, endpoint, isDirect };
     this.audit = settings.audit ?? new Audit(key, this.isKubernetes);
   }
 
@@ -146,7 +153,15 @@ export class RowContext {
   }
 
   async send<Request extends EtcdRequest>(request: Request): Promise<OutputOf<Request['f']>> {
-    return (await this.served(this.client.send(request, this.options))).value;
+    return (await this.served(this.client.send(this.withStems(request), this.options))).value;
+  }
+
+  /** A key outside the row's own, such as that of Kubernetes' compactions, keeps its value. */
+  private withStems<Request extends EtcdRequest>(request: Request): Request {
+    if (!spansOf(request).every(({ key }) => key.startsWith(this.key))) return request;
+    const mapped = mapFields(request, { value: (one) => withStem(one, this.settings.source) });
+    if (this.audit.asked.has(request)) this.audit.asked.add(mapped);
+    return mapped;
   }
 
   /** Sends a request that the row is about, so that a wrong response fails it in any case. */
@@ -179,7 +194,9 @@ export class RowContext {
     for (const endpoint of client.endpoints.keys()) {
       const status = await client.status({ ...options, endpoint });
       if (endpoint !== options.endpoint && !(status.type === 'ok' && status.value.isLearner))
-        followers.push(new RowContext(client, key, leaseId, { ...settings, endpoint }));
+        followers.push(
+          new RowContext(client, key, leaseId, { ...settings, endpoint, isDirect: true }),
+        );
     }
     if (followers.length === 0) throw new Untestable('all other members are learners');
     return followers;
@@ -198,6 +215,11 @@ export class RowContext {
   differs(how: string, ...dependents: readonly Dependent[]): void {
     assertThat(!this.isKubernetes || !dependents.includes('Kubernetes'), how);
     this.deviation ??= { how, dependents };
+  }
+
+  /** Says that the store ignores an option, although the profile's clients can do without it. */
+  lacksEffect(option: string): void {
+    this.deviation ??= { how: `the store ignores ${option}`, dependents: [], isUnrecorded: true };
   }
 
   /** Awaits a request that etcd rejects with `etcdserver: ` and this text. */
@@ -222,9 +244,13 @@ export class RowContext {
     this.differs(how, "etcd's client", ...(isOfRevision ? (['Kubernetes'] as const) : []));
   }
 
+  nthLeaseId(n: number): string {
+    return String(BigInt(this.leaseId) + LEASE_STRIDE * BigInt(n));
+  }
+
   /** Kubernetes lets the store choose the id. A live cluster accepts only those of the run. */
   async grant(ttlSeconds = LONG_SECONDS): Promise<Grant> {
-    const lease = String(BigInt(this.leaseId) + LEASE_STRIDE * this.leaseCount++);
+    const lease = this.nthLeaseId(this.leaseCount++);
     const hasId =
       this.settings.isLive || (!this.isKubernetes && this.mayUse('leaseGrant with an id'));
     const value = { ttlSeconds, ...(hasId && { lease }) };
@@ -248,7 +274,7 @@ export class RowContext {
 
   /** Writes one key under the row's prefix, and returns the revision. */
   async put(name: string, value: string, options?: { readonly lease: string }): Promise<number> {
-    const put = op.put(this.key + name, value, options);
+    const put = this.withStems(op.put(this.key + name, value, options));
     if (this.writeMode !== 'puts') return this.setUp(this.writeGuarded(put));
     return (await this.setUp(this.served(this.client.send(put, this.options)))).revision;
   }
@@ -304,6 +330,7 @@ export class RowContext {
 
   /** Formats key-value pairs as `a=1 b=2`, without the row's prefix. */
   formatKvs(kvs: readonly EtcdKeyValue[]): string {
-    return kvs.map(({ key, value }) => `${key.slice(this.key.length) || 'key'}=${value}`).join(' ');
+    const pairs = kvs.map(({ key, value }) => `${key.slice(this.key.length) || 'key'}=${value}`);
+    return withoutStems(pairs.join(' '));
   }
 }

@@ -35,8 +35,18 @@ export interface RowDefinition {
   readonly category?: Category;
   /** Whether the profile's clients work without this behaviour. Default false. */
   readonly isOptional?: true;
+  /** Whether the records of some versions lack it. Default false. */
+  readonly isRecent?: true;
+  /** Whether it is a plan, which sends its own steps and nothing else. Default false. */
+  readonly isPlan?: true;
   /** Returns if the row works, and otherwise throws one of the errors of `assertions.ts`. */
   readonly run: (ctx: RowContext) => Promise<void>;
+}
+
+/** Whether a row is quick and harmless enough to be run only to explain the mismatch of another. */
+export function mayExplain(row: RowDefinition): boolean {
+  const { needs, isSlow, mayDestroy, isSummary, needsFollowers } = row;
+  return !needs && !isSlow && !mayDestroy && !isSummary && !needsFollowers;
 }
 
 /** Rows by their short title. */

@@ -11,12 +11,15 @@ import type { Stage } from '../../stage';
 import type { Incident } from '../../stage/supervisor';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { Attempts } from './attempts';
-import { isAbout, mayExplain, withBlame, type Entry } from './blame';
 import { failedAmong, flawsOf, mayFollow, rootsAmong } from './flaws';
+import { isAbout, withOwners } from './owners';
+import { Defects } from './plans/defects';
+import { Races, type RunAlone } from './races';
 import { kvRows } from './rows/kvRows';
-import { risks, type RowDefinition } from './rowDefinition';
+import { mayExplain, risks, type RowDefinition } from './rowDefinition';
 import type { Row } from './profiles';
-import { Validation, type Outcome } from './validation';
+import type { WriteMode } from './rowContext';
+import { Validation, type Entry, type Outcome } from './validation';
 
 type RunRows = (rows: readonly Row[], isPatient?: boolean) => Promise<void>;
 
@@ -27,6 +30,8 @@ interface TableRunOptions {
   /** The selected ones. */
   readonly rows: readonly Row[];
   readonly isTraced?: boolean;
+  /** Whether the failed rows are shrunk to plans. Default true. */
+  readonly shrinks?: boolean;
   readonly onProgress?: (done: number, total: number, what: string) => void;
 }
 
@@ -36,10 +41,13 @@ const anyWrite: RowDefinition = {
 };
 
 export class TableRun {
-  readonly incidents: Incident[] = [];
+  readonly defects = new Defects();
+  writeMode: WriteMode = 'puts';
   version = '';
   stopReason: string | undefined;
   busyReason: string | undefined;
+  private readonly crashes: Incident[] = [];
+  private readonly races = new Races();
   private readonly outcomes = new Map<Row, Outcome>();
   private readonly started = new Set<Row>();
   /** The failed rows whose results stand, and what they show to be broken. */
@@ -52,7 +60,25 @@ export class TableRun {
   get entries(): readonly Entry[] {
     const { outcomes, options } = this;
     const decided = options.all.filter((row) => outcomes.has(row));
-    return withBlame(decided.map((row) => [row, outcomes.get(row)!]));
+    return withOwners(decided.map((row) => this.races.without([row, outcomes.get(row)!])));
+  }
+
+  /** The outcomes of the selected rows, with their plans. */
+  get selected(): readonly Entry[] {
+    const own = this.entries.filter(([row]) => this.options.rows.includes(row));
+    return this.defects
+      .attachedTo(own)
+      .map((entry) => [entry[0], { ...entry[1], formerNames: this.races.formerNamesOf(entry) }]);
+  }
+
+  /** The hangs, crashes and races that no single row causes. */
+  get incidents(): readonly Incident[] {
+    return [...this.crashes, ...this.races.incidentsBeside(this.failedAmongSelected)];
+  }
+
+  private get failedAmongSelected(): readonly Entry[] {
+    const { rows, profile } = this.options;
+    return failedAmong(this.entries, profile).filter(([row]) => rows.includes(row));
   }
 
   get hasRowsLeft(): boolean {
@@ -78,11 +104,12 @@ export class TableRun {
     if (profile === 'etcd' && (await attempts.run(kvRows['put and get']!)).result !== 'works')
       attempts.writeMode = 'transactions';
     attempts.isTraced = isTraced;
+    this.writeMode = attempts.writeMode;
     return attempts;
   }
 
   private async test(stage: Stage, attempts: Attempts): Promise<void> {
-    const { all, rows, onProgress } = this.options;
+    const { all, rows, profile, shrinks = true, onProgress } = this.options;
     const validation = new Validation(stage, attempts, (row) => {
       this.outcomes.set(row, validation.outcomes.get(row)!);
       const doneCount = rows.filter((one) => this.outcomes.has(one)).length;
@@ -90,6 +117,10 @@ export class TableRun {
     });
     const isPossible = (row: Row): boolean =>
       !this.started.has(row) && (!row.needsFollowers || stage.names.length > 1);
+    const runAlone: RunAlone = async (row) => {
+      await validation.runAlone(row);
+      return this.outcomes.get(row)?.wasOverlapped ? undefined : this.outcomes.get(row);
+    };
     const run: RunRows = (wanted, isPatient) => {
       for (const row of wanted) this.started.add(row);
       // A row that gets no new result must not keep the one that was in doubt.
@@ -98,6 +129,8 @@ export class TableRun {
     };
     const keyRows = all.filter(({ isAboutKeys }) => isAboutKeys);
     await run(keyRows.filter(isPossible));
+    for (let isOpen = true; isOpen;)
+      isOpen = await this.races.tryNext(failedAmong(this.entries, profile), runAlone);
     // On a store that confuses keys, awkward ones would make every row fail.
     attempts.isAwkward = keyRows.every(
       (row) => (row.control ? new Map(this.entries) : this.outcomes).get(row)?.result === 'works',
@@ -111,15 +144,22 @@ export class TableRun {
       attempts.flaws = this.flaws.filter(({ feature }) => feature.startsWith('watch'));
       await run(wanted.filter((row) => isDue(row) && isPossible(row)));
       attempts.flaws = this.flaws;
-      await this.settle(run, (row) => isPossible(row) && (!row.mayDestroy || isDue(row)));
+      await this.settle(run, runAlone, (row) => isPossible(row) && (!row.mayDestroy || isDue(row)));
+      const mayShrink = shrinks && validation.stopReason === undefined;
+      if (mayShrink && (await this.defects.shrink(this.failedAmongSelected, attempts, stage)))
+        await validation.recover();
     }
-    this.incidents.push(...validation.otherIncidents);
+    this.crashes.push(...validation.otherIncidents);
     this.stopReason = validation.stopReason;
     this.busyReason ??= validation.busyReason;
   }
 
   /** Runs the failed rows again without the features that other rows show to be broken. */
-  private async settle(run: RunRows, mayStart: (row: Row) => boolean): Promise<void> {
+  private async settle(
+    run: RunRows,
+    runAlone: RunAlone,
+    mayStart: (row: Row) => boolean,
+  ): Promise<void> {
     const { all, rows, profile } = this.options;
     for (;;) {
       const failed = failedAmong(this.entries, profile).filter(([row]) => !this.settled.has(row));
@@ -131,6 +171,7 @@ export class TableRun {
       const late = roots.filter(([, { isLate, isPatient }]) => isLate && !isPatient);
       if (rivals.length > 0) await run(rivals);
       else if (effects.length > 0) await run(effects.map(([row]) => row));
+      else if (await this.races.tryNext(roots, runAlone)) continue;
       else if (late.length > 0)
         await run(
           late.map(([row]) => row),

@@ -6,6 +6,7 @@
  * is blamed on a row only if the row causes it on a member that was just restarted, so it spoils no
  * other row. The timeout of a request counts only if it recurs while its row runs alone.
  */
+import type { Script } from '../../../reports/result/runReport';
 import { MachineBusy } from '../../time/clock';
 import { proofs, confirmationStateOf, type Recurrence } from '../../plans/triage/confirmation';
 import { stopReasonOf, type Stage } from '../../stage';
@@ -13,7 +14,8 @@ import { Supervisor, type Incident } from '../../stage/supervisor';
 import { SETTLE_MS } from '../../cluster/targets/logs/survivedPanics';
 import { pause } from '../../time/wait';
 import type { Attempt, Attempts } from './attempts';
-import type { Mismatch } from './mismatches';
+import { topicOf } from './mismatches';
+import type { RowPlan } from './plans/shrinking';
 import { TIMEOUT_MS } from './rowContext';
 import type { Row } from './profiles';
 
@@ -22,7 +24,18 @@ export interface Outcome extends Attempt {
   readonly incident?: Incident;
   /** Set if the row was waiting when the store hung, and could not be tried again. */
   readonly isUnproven?: true;
+  /** Set if other rows ran beside it. */
+  readonly wasOverlapped?: true;
+  /** The smallest plan with its failure, if it has one. */
+  readonly shrunk?: RowPlan;
+  readonly script?: Script;
+  /** An earlier row that fails with the same plan. */
+  readonly sameAs?: Row;
+  /** The signatures of the rows that earlier versions have blamed for its race. */
+  readonly formerNames?: readonly string[];
 }
+
+export type Entry = readonly [Row, Outcome];
 
 /** The next row starts when the last one has ended, or has taken this long. */
 const OVERLAP_MS = 150;
@@ -98,7 +111,6 @@ export class Validation {
 
   /** A rare race of the store can show in any row, so only a mismatch that recurs is the row's. */
   private async confirmed(row: Row, first: Attempt): Promise<Attempt> {
-    const topicOf = ({ field, topic }: Mismatch): string => [field, ...topic].join();
     const topicsOf = ({ mismatches = [] }: Attempt) => mismatches.map(topicOf);
     const seen = topicsOf(first);
     const isOpen = (topic: string): boolean => !this.recurring.has(topic);
@@ -122,12 +134,13 @@ export class Validation {
     const { attempts, supervisor } = this;
     const running = new Set<Promise<void>>();
     /** The rows that have ended, but whose results trouble could still turn out to explain. */
-    const recent = new Map<Row, Attempt & { readonly endMs: number }>();
+    const recent = new Map<Row, Outcome & { readonly endMs: number }>();
     /** When the last row began that got all its responses. The store was alive until then. */
     let aliveMs = 0;
     const hadSilence = (): boolean =>
       [...recent.values()].some((attempt) => isSilent(attempt) || attempt.isBusy);
     const isTroubled = (): boolean => supervisor.hasNewCrash || hadSilence();
+    const isOverlapped = queue.length > 1;
     this.isFresh = false;
     attempts.unansweredCount = 0;
     while (!isTroubled() && queue.length + running.size > 0 && this.stopReason === undefined) {
@@ -147,7 +160,11 @@ export class Validation {
           if (isSilent(attempt)) this.timeouts.set(row, []);
           if (['works', 'differs', 'unsupported'].includes(attempt.result))
             aliveMs = Math.max(aliveMs, startMs);
-          recent.set(row, { ...attempt, endMs: performance.now() });
+          recent.set(row, {
+            ...attempt,
+            ...(isOverlapped && { wasOverlapped: true }),
+            endMs: performance.now(),
+          });
         });
       if (ended) running.add(ended);
       await Promise.race([...(ended ? [ended] : []), pause(OVERLAP_MS)]);
@@ -167,7 +184,7 @@ export class Validation {
     return doubtful.map(([row]) => row);
   }
 
-  private async runAlone(row: Row): Promise<void> {
+  async runAlone(row: Row): Promise<void> {
     while (this.stopReason === undefined) {
       const wasFresh = this.isFresh;
       const startMs = performance.now();
@@ -222,6 +239,11 @@ export class Validation {
       this.givenUpReason = `the store did not come back: ${first.finding.observed}`;
     else this.isFresh = incidents.some(({ needsRestart }) => needsRestart);
     return incidents;
+  }
+
+  /** Reports what requests other than those of rows have done, and restarts the members. */
+  async recover(): Promise<void> {
+    await this.inspect();
   }
 
   private decide(row: Row, outcome: Outcome): void {

@@ -93,6 +93,7 @@ export class Watcher implements Disposable {
     // Polling would give a store time to finish a watch that it has confirmed too early.
     const created = new AbortController();
     this.onCreated = () => created.abort();
+    const sentMs = performance.now();
     this.stream.create(request);
     const watch = {
       name: 'a watch',
@@ -100,9 +101,10 @@ export class Watcher implements Disposable {
       events: [],
       responses: [],
       next: ctx.audit.latest + 1,
+      sentMs,
     };
     this.uncreated.push(watch);
-    ctx.audit.watches.push(watch);
+    ctx.audit.addWatch(watch, ctx.options.endpoint);
     await pause(QUIET_MS, created.signal);
     await this.until('a watch to be created', () => creation() !== undefined);
     return creation()!.watchId;

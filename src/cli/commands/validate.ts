@@ -10,7 +10,7 @@ import {
   validateWithRecord,
   type Validation,
 } from '../../../chaos/run/baseline/validation';
-import { failureOfRow, resultsOfTable } from '../../../chaos/suites/table/results';
+import { failureOfRow, resultsOfTable, whyUntested } from '../../../chaos/suites/table/results';
 import { rowsNamed } from '../../../chaos/suites/table/profiles';
 import { clustersOf, validateFully } from '../../../chaos/suites/table/validate';
 import {
@@ -73,7 +73,8 @@ const helpSections = [
   paragraph(
     'Exit codes: 0 no row fails, or --known accepts it; 1 a row is wrong or gets no response, a ' +
       'member hangs or crashes, or Kubernetes needs a row that is unsupported; 2 the machine ' +
-      'was too busy for some rows, their set-up failed, or a stored record is missing; ' +
+      'was too busy for some rows, their set-up failed, the rows of --only were not tested, ' +
+      'or a stored record is missing; ' +
       '64 bad usage. ' +
       'With --baseline: 0 no regression, 1 a regression, 2 not all was compared. ' +
       'A regression since the stored record of --known gives 1 too.',
@@ -155,9 +156,9 @@ async function validationOf(options: Options, task: Task): Promise<Validation> {
   const { target: name, memberCount } = clusters.cluster.description;
   if (options.only !== undefined) {
     const only = idsNamed(options.only, profile, memberCount);
-    return {
-      validated: await validateFully({ ...clusters, profile, signal, only, isTraced: true }),
-    };
+    const validated = await validateFully({ ...clusters, profile, signal, only, isTraced: true });
+    const doubt = whyUntested(validated);
+    return { validated, ...(doubt && { doubt }) };
   }
   const isPath = target.kind === 'cluster' && target.file === name;
   const file = known && recordFileOf(known.path, { name, isPath }, profile);

@@ -1,9 +1,10 @@
 /**
  * A client for testing any store that implements the etcd v3 API.
  *
- * Each request is one attempt at one endpoint, with no retries and no failover. Every call resolves
- * within its timeout to an `Outcome`: the request took effect, definitely did not, or is
- * indeterminate. Methods reject only on misuse (closed client, unknown endpoint, invalid int64).
+ * Each request is one attempt at one endpoint, with no retries and no failover, unless the client
+ * has a `route`. Every call resolves within its timeout to an `Outcome`: the request took effect,
+ * definitely did not, or is indeterminate. Methods reject only on misuse (closed client, unknown
+ * endpoint, invalid int64).
  */
 import { Metadata } from '@grpc/grpc-js';
 import {
@@ -49,6 +50,7 @@ import {
 } from './streams';
 import type { Namespace } from './keys';
 import type { Latency } from './latency';
+import { isRouted, type LeaderRoute } from './leaderRoute';
 import type { Login, LoginTarget, User } from './login';
 import { LoginWatchCall } from './loginWatchCall';
 import { Observers, type OperationRequest, type RequestObserver } from './observers';
@@ -73,6 +75,8 @@ export interface EtcdClientOptions extends Omit<ConnectionOptions, 'endpoint'> {
   readonly gate?: RequestGate;
   /** Says why a request about keys, leases or watches must count as unsupported, if it must. */
   readonly leavesOut?: (request: OperationRequest) => string | undefined;
+  /** Takes a request to the leader if its member says "not leader". Default: nothing does. */
+  readonly route?: LeaderRoute | undefined;
   /** The key that `healthy` reads. Default `health`, as in etcdctl. */
   readonly healthKey?: string;
 }
@@ -85,6 +89,8 @@ export interface RequestOptions {
   readonly token?: string;
   /** Makes the member reject the request if it has no leader. Default false. */
   readonly requireLeader?: boolean;
+  /** Keeps the request at its endpoint, even if the client has a `route`. Default false. */
+  readonly isDirect?: boolean;
   /** Further gRPC metadata, such as `client-api-version`. Default none. */
   readonly metadata?: Readonly<Record<string, string>>;
   /** Sends a unary request of the KV or Lease service as JSON over HTTP. Default false. */
@@ -333,9 +339,19 @@ export class EtcdClient {
     options: RequestOptions | undefined,
   ): Result<Response> {
     const { path } = rpc;
-    const to = this.connection(options);
-    const send = (message: Request) =>
-      this.sendWithToken(to, options, (settings) => rpc.send(to, message, settings), path);
+    const { endpoint: wanted } = this.connection(options);
+    const { route } = this.options;
+    const send = (message: Request): Result<Response> => {
+      const sendTo = (endpoint: string): Result<Response> => {
+        const to = this.connection(
+          endpoint === wanted ? options : { endpoint: this.endpoints.indexOf(endpoint) },
+        );
+        return this.sendWithToken(to, options, (settings) => rpc.send(to, message, settings), path);
+      };
+      return route && !options?.isDirect && isRouted(path, message)
+        ? route.send(path, wanted, this.endpoints, sendTo)
+        : sendTo(wanted);
+    };
     if (this.gate === undefined) return send(request);
     const admission = this.gate.admit(path, request);
     if (admission.refusal !== undefined) return { type: 'fail', ...blocked(admission.refusal) };

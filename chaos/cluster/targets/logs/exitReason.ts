@@ -60,6 +60,14 @@ export function hasLostPort({ logTail }: Pick<UnexpectedExit, 'logTail'>): boole
   return /address already in use|EADDRINUSE/i.test(logTail);
 }
 
+/** Returns the line with which a process that has not exited says that it cannot serve. */
+export function fatalLineIn(log: string): string | undefined {
+  const lostPort = log.split('\n').findLast((logTail) => hasLostPort({ logTail }));
+  const { reason = lostPort } = panicOf(log);
+  if (reason === undefined || isToolReport(reason)) return undefined;
+  return withoutSecrets(shortened(reason, CHARACTERS_MAX));
+}
+
 /** Returns why and where a process panicked, as far as its log shows. */
 export function panicOf(log: string): Panic {
   const lines = log.split('\n');

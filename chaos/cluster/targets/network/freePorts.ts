@@ -43,16 +43,27 @@ async function canBind(port: number): Promise<boolean> {
   return server !== undefined;
 }
 
+async function claim(port: number, portEnd: number): Promise<boolean> {
+  if (recentPorts.has(port)) return false;
+  recentPorts.add(port);
+  if (recentPorts.size > RECENT_SHARE * (portEnd - PORT_MIN))
+    recentPorts.delete(recentPorts.values().next().value!);
+  return canBind(port);
+}
+
 /** Ports on 127.0.0.1 that no other process or reservation gets until this one is disposed. */
 export class PortReservation implements Disposable {
   private readonly guards: Server[] = [];
 
-  /** Returns distinct free ports. Callers must retry if an unrelated program takes one. */
-  async take(count: number): Promise<readonly number[]> {
+  /**
+   * Returns distinct free ports, each followed by `nextCount` more that nobody else gets. Callers
+   * must retry if an unrelated program takes one.
+   */
+  async take(count: number, nextCount = 0): Promise<readonly number[]> {
     const portEnd = ephemeralMin();
     const ports: number[] = [];
     for (let tries = 0; ports.length < count; tries += 1) {
-      if (tries >= TRIES_MAX) {
+      if (tries >= TRIES_MAX + count) {
         throw new TargetError(
           'notReady',
           `found ${ports.length} of ${count} free ports in ${PORT_MIN}..${portEnd - 1} ` +
@@ -64,12 +75,12 @@ export class PortReservation implements Disposable {
       const guard = await tryListen(first);
       if (guard === undefined) continue;
       this.guards.push(guard);
+      let freeCount = 0;
       for (let port = first + 1; port < first + BLOCK_SIZE && ports.length < count; port += 1) {
-        if (recentPorts.has(port)) continue;
-        recentPorts.add(port);
-        if (recentPorts.size > RECENT_SHARE * (portEnd - PORT_MIN))
-          recentPorts.delete(recentPorts.values().next().value!);
-        if (await canBind(port)) ports.push(port);
+        freeCount = (await claim(port, portEnd)) ? freeCount + 1 : 0;
+        if (freeCount <= nextCount) continue;
+        ports.push(port - nextCount);
+        freeCount = 0;
       }
     }
     return ports;

@@ -143,6 +143,7 @@ export class ProcessCluster extends StartedCluster<ProcessClusterOptions> {
       ? await writeCertificates(directory, { user, hosts, authority })
       : undefined;
     const transcript = new Transcript(options.target === 'etcd');
+    transcript.nextPortCount = options.nextPorts ?? 0;
     const layout: ProcessLayout = { directory, locations, token, companions, tls, transcript };
     const placed: PlacedProcess[] = [];
     const units = (): readonly MemberProcess[] => placed.map(({ unit }) => unit);

@@ -13,13 +13,13 @@ type LayoutOptions = CustomStoreOptions & Pick<ProcessClusterOptions, 'identity'
 
 export async function locateProcesses(
   roles: readonly Role[],
-  { ports: names = [], singlePort, samePorts, identity }: LayoutOptions,
+  { ports: names = [], singlePort, samePorts, nextPorts, identity }: LayoutOptions,
   { hasProxies, hasSocks }: { readonly hasProxies: boolean; readonly hasSocks: boolean },
   reservation: PortReservation,
 ): Promise<readonly MemberLocation[]> {
   const hasProxyPorts = hasProxies && !samePorts;
   const countEach = 2 + (1 + names.length) * (hasProxyPorts ? 2 : 1);
-  const numbers = [...(await reservation.take(roles.length * countEach))];
+  const numbers = [...(await reservation.take(roles.length * countEach, nextPorts))];
   const next = (): number => numbers.pop()!;
   const nextNamed = (): NamedPorts => Object.fromEntries(names.map((name) => [name, next()]));
   return roles.map((role, i) => {

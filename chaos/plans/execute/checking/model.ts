@@ -75,6 +75,8 @@ const expiry: Call = {
 export class Model {
   /** Whether the model still follows the store. */
   isOn = true;
+  /** The first exchange that the model could not explain, or after which it had to give up. */
+  firstUnexplained: Exchange | undefined;
   hasGaps: boolean;
   /** How many responses were compared. */
   comparedCount = 0;
@@ -135,6 +137,14 @@ export class Model {
 
   /** Takes exchanges that overlap in time, and returns one that no order of them explains. */
   observe(exchanges: readonly Exchange[]): (Mismatch & { suspicion?: Suspicion }) | undefined {
+    const { isOn: wasOn } = this;
+    const mismatch = this.mismatchAmong(exchanges);
+    if (wasOn && (mismatch || !this.isOn))
+      this.firstUnexplained ??= mismatch?.exchange ?? exchanges.at(-1);
+    return mismatch;
+  }
+
+  private mismatchAmong(exchanges: readonly Exchange[]): ReturnType<Model['observe']> {
     this.unexplainedWrites = [];
     for (const exchange of exchanges) this.prepareFor(exchange, exchanges.length > 1);
     if (!this.isOn) return undefined;

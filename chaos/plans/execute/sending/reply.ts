@@ -5,6 +5,7 @@ import {
   type Failure,
   type FailureCode,
 } from '../../../../src/etcd/client';
+import { isNotLeader } from '../../../../src/etcd/client/leaderRoute';
 import { hasResponse } from '../../../stage';
 
 export type Reply<T = object> =
@@ -29,7 +30,9 @@ export function replyOf(failure: Failure): Reply<never> {
   // Our own client drops a response that is too large for it.
   if (type === 'info' && code === 'resourceExhausted')
     return { type: 'lost', error, isUnsupported: true };
-  if (!hasResponse(failure)) return { type: type === 'fail' ? 'void' : 'lost', error };
+  // No member leads during an election, which says nothing about the request.
+  if (!hasResponse(failure) || isNotLeader(failure))
+    return { type: type === 'fail' ? 'void' : 'lost', error };
   const isDenial = denials.has(reason) || reason === 'staleToken';
   const isCertain = type === 'fail' || isDenial || code === 'dataLoss';
   return { type: 'rejected', error, code, isDenial, isCertain };

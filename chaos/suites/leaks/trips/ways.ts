@@ -25,6 +25,7 @@ export class Ways implements Disposable {
       const factor = (entrance.isHttp ? HTTP_FACTOR : 1) * (entrance.user ? LOGIN_FACTOR : 1);
       return processes
         .filter(([role]) => role !== 'proxy' || isPlain)
+        .filter(([role]) => role !== 'follower' || !stage.cluster.access.route?.isInUse)
         .map(([role, { clientUrl }]) => {
           const port = new Port(stage, clientUrl, entrance);
           return {

@@ -1,10 +1,13 @@
 /** Records the result of each row of the conformance table, and the responses that it got. */
 import type { ApiResult } from '../../../../reports';
 import { groupBy } from '../../../../src/base/helpers/lists';
+import type { ProfileName } from '../../../stage/workloads/profile';
+import type { Attempt } from '../../table/attempts';
 import type { Outcome } from '../../table/validation';
 import type { Part, Seen, StoredPart, StoredRecord } from '../facts';
 import { abridged, contentsOf, SET, withoutNumbers, type Rewrite } from '../observe';
 import { rowsOf } from '../../table/profiles';
+import { withoutStems } from '../../table/values';
 import { isDisturbed } from '../calls/admin';
 
 /** The results of a row, from the best to the worst. */
@@ -21,7 +24,7 @@ export const OWN_DATA = /^(?:Range|Put|DeleteRange|Txn)/;
 function responsesIn({ calls, prefix }: NonNullable<Outcome['wire']>): Seen {
   // The count of an open range includes the keys of other rows.
   const rewrite: Rewrite = (field, value) =>
-    /revision$|^(?:lease|count)$/i.test(field) ? SET : value.replaceAll(prefix, '');
+    /revision$|^(?:lease|count)$/i.test(field) ? SET : withoutStems(value.replaceAll(prefix, ''));
   const entries = [...groupBy(calls, ({ rpc }) => rpc)].map(([rpc, same]) => {
     // A row repeats a call while the store is unavailable.
     const texts = same
@@ -55,6 +58,12 @@ function rowsThatWorked(record: StoredRecord): StoredPart | undefined {
   return old && { ...old, facts: new Map(facts) };
 }
 
+export function hasRecentRows(record: StoredRecord, profile: ProfileName): boolean {
+  const ids = rowsOf(profile).flatMap(({ isRecent, what }) => (isRecent ? what : []));
+  const facts = [...(record.get(rowsPart.name)?.facts.values() ?? [])];
+  return facts.some(({ subject }) => ids.includes(subject));
+}
+
 export const rowsPart: Part = {
   name: 'conformance table',
   fromOlder: rowsThatWorked,
@@ -73,7 +82,9 @@ export const rowsPart: Part = {
     recording.failure = validated.table.stopReason;
     recording.isInconclusive = recording.failure !== undefined;
     for (const [{ what: subject, title }, outcome] of validated.outcomes) {
-      const { incident, result, wire, how = '' } = outcome;
+      const { incident, wire, isUnrecorded } = outcome;
+      const recorded: Attempt = isUnrecorded ? { result: 'works' } : outcome;
+      const { result, how = '' } = recorded;
       if (incident) recording.incidents.push({ ...incident, subject });
       if (result === 'notTested') {
         recording.skipped.push(how);

@@ -5,7 +5,10 @@ import { REPLAY } from '../../../cluster/targets/flaws';
 import { assertThat, ifSupported, Untestable } from '../assertions';
 import { keyFields, type RowDefinition, type RowDefinitions } from '../rowDefinition';
 import type { RowContext } from '../rowContext';
+import { withoutStems } from '../values';
 import { watching, type Watcher } from '../watcher';
+
+const isFirstValue = (value: string): boolean => withoutStems(value) === '1';
 
 /** Creates, updates and deletes the key `a`, and creates and updates `b`. */
 async function makeChanges(ctx: RowContext): Promise<void> {
@@ -62,7 +65,9 @@ export const eventRows: RowDefinitions = {
     tests: ['watch with prevKv'],
     fields: ['prevKv', ...keyFields],
     run: live({ prevKv: true }, (ctx, events) => {
-      for (const { kv, prevKv } of events.filter((one) => one.kv.value === '1' && one.prevKv)) {
+      for (const { kv, prevKv } of events.filter(
+        (one) => isFirstValue(one.kv.value) && one.prevKv,
+      )) {
         assertThat(!prevKv!.value, `the new key ${kv.key.slice(-1)} has a previous value`);
         ctx.differs('a new key has an empty previous value, instead of none');
       }

@@ -199,7 +199,11 @@ export const listRows: RowDefinitions = {
   count_only: {
     source: 'RunTestStats',
     tests: ['range with countOnly'],
-    run: againstModel('a=1 b=2 a=3', readAll({ countOnly: true })),
+    run: async (ctx) => {
+      await ctx.write('a=1 b=2 a=3');
+      const { kvs } = await ctx.ask(op.range(ctx.key, { end: ctx.all.end, countOnly: true }));
+      if (kvs.length > 0) ctx.lacksEffect('count_only');
+    },
   },
   keys_only: {
     source: 'RunTestStats',
@@ -211,6 +215,7 @@ export const listRows: RowDefinitions = {
       const request = RangeRequest.create({ key, rangeEnd, keysOnly: true });
       const response = await ifSupported(ctx.call(KVService.range, request));
       if (response?.kvs.length !== 2) lacks('it lists no keys, which Kubernetes does not need');
+      if (response.kvs.some(({ value }) => value.length > 0)) ctx.lacksEffect('keys_only');
     },
   },
 };
@@ -230,6 +235,8 @@ async function roundSoFar(ctx: RowContext): Promise<number> {
 async function watchesRounds(ctx: RowContext): Promise<void> {
   const round = await ctx.setUp(roundSoFar(ctx));
   const revision = await ctx.write('a=1');
+  // A store that keeps only the number of the round would return 1, or the next round.
+  const claimed = revision + round + 2;
   const responses: WatchResponse[] = [];
   let end: WatchEnd | undefined;
   const stream = ctx.client.watch(
@@ -244,10 +251,11 @@ async function watchesRounds(ctx: RowContext): Promise<void> {
   try {
     stream.create({ key: COMPACTION_KEY, revision });
     await next('the watch to be created', ({ created }) => created);
-    const { succeeded } = await ctx.setUp(ctx.send(compactionClaim(round, 1)));
+    const { succeeded } = await ctx.setUp(ctx.send(compactionClaim(round, claimed)));
     if (!succeeded) throw new Untestable('the store lets no API server win the round');
     const { events } = await next('the event', (one) => one.events.length > 0);
-    assertEqual(String(events.at(-1)!.kv?.value), '1', 'the value of the event');
+    const isClaimed = String(events.at(-1)!.kv?.value) === String(claimed);
+    assertThat(isClaimed, 'the event has another value than the revision that was claimed');
   } finally {
     stream.close();
   }

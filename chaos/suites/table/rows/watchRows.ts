@@ -4,6 +4,7 @@ import { REPLAY } from '../../../cluster/targets/flaws';
 import { pause } from '../../../time/wait';
 import { assertThat, RequestFailed } from '../assertions';
 import { allWith, compacting, type RowDefinitions } from '../rowDefinition';
+import { withoutStems } from '../values';
 import { QUIET_MS, SECOND_WATCH, Watcher, watching } from '../watcher';
 import { progressOnRequest } from './progressRows';
 
@@ -50,7 +51,8 @@ const selectionRows: RowDefinitions = {
       await watcher.complete();
       // Watches are not linearizable, so one may begin at an older revision if it says so.
       const start = Number(watcher.responses[0]!.header?.revision ?? 0) || revision;
-      assertThat(start < revision || watcher.events[0]?.kv.value !== '1', 'got an earlier event');
+      const first = withoutStems(watcher.events[0]?.kv.value ?? '');
+      assertThat(start < revision || first !== '1', 'got an earlier event');
     }),
   },
   'from a past revision': {

@@ -108,7 +108,7 @@ const plants: Readonly<Record<string, string | Alteration>> = {
   'revoking an unknown lease is rejected': 'Lease.LeaseRevoke does nothing',
   'a put without a lease detaches the key': () => ({
     onRequest: (request) => {
-      if (String(request['value']) === '2') request['ignoreLease'] = true;
+      if (String(request['value']).endsWith(':2')) request['ignoreLease'] = true;
     },
   }),
   'an unrenewed lease expires and deletes its keys': 'KV.Put ignores PutRequest.lease',
@@ -134,6 +134,22 @@ const plants: Readonly<Record<string, string | Alteration>> = {
     'Auth.RoleGrantPermission Permission.permType',
     () => 2,
   ),
+  'each revision has the writes up to it, and no later one': changing<bigint>(
+    'KV.Range RangeRequest.revision',
+    (at) => at && at - 1n,
+  ),
+  'the current revision can be read, and the next cannot': IGNORES_REVISION,
+  'range: the keys on both sides of a separator': confusing(/a\/$/, 'a'),
+  'delete: the keys on both sides of each bound': changing(
+    'KV.DeleteRange DeleteRangeRequest.range_end',
+    longer,
+  ),
+  'from each revision: its event, and no earlier one': startingLater(),
+  'from the revision of a compaction, and from the one before': startingLater(),
+  'one of several concurrent grants of an id succeeds': racy('leaseGrant', 'ID'),
+  'one of several concurrent additions of a user succeeds': racy('userAdd', 'name'),
+  'one of several concurrent additions of a role succeeds': racy('roleAdd', 'name'),
+  'one of several API servers that race on compact_rev_key wins': racy('txn', 'compare'),
 
   'keys with ordinary names': IGNORES_REVISION,
   'keys that are prefixes of each other': confusing(/web$/, 'web-2'),
@@ -248,6 +264,21 @@ function onlyPeriodicProgress(): Alteration {
     },
   });
   return combined([ignoring.create(), slow]);
+}
+
+function startingLater(): Alteration {
+  return changing<bigint>('Watch.Watch WatchCreateRequest.start_revision', (at) => at && at + 1n);
+}
+
+/** From its third request on, a call no longer claims what this field names. */
+function racy(call: string, field: string): Alteration {
+  let count = 0;
+  const others = { ID: () => 0n, name: () => `racer-${count}`, compare: () => [] };
+  return (rpc) => ({
+    onRequest: (request) => {
+      if (rpc === call && ++count > 2) request[field] = others[field as keyof typeof others]();
+    },
+  });
 }
 
 function losesOldPreviousValues(): Alteration {
