@@ -96,6 +96,16 @@ describe('the ports of a custom store', () => {
     return run({ ...store, members: 3, listensOnOwnEntry: true, samePorts }, checkPartition);
   });
 
+  it('can each be followed by ports that no other member gets', () => {
+    const taken = new Set<number>();
+    const store = mesh(({ clientPort, peerPort, ports }) => {
+      const given = [clientPort, peerPort, ports['gossip']!];
+      for (const port of given) for (const next of [0, 1, 2]) taken.add(port + next);
+      return { listen: { client: clientPort, peer: peerPort, ...ports, derived: clientPort + 2 } };
+    });
+    return run({ ...store, nextPorts: 2 }, () => expect(taken.size).toBe(2 * 3 * 3));
+  });
+
   it.each([true, false])(
     'fail the test if one is undeclared (keep-alive: %s)',
     async (keepAlive) => {
@@ -283,4 +293,13 @@ describe('the start of a custom store', () => {
       expect(text === 'intact').toBe(replace);
     })();
   });
+});
+
+it('a member that has logged a fatal error and stays alive is not waited for', async () => {
+  const program = `console.error('listen tcp: address already in use'); setInterval(Date, 1e3);`;
+  const store = mesh();
+  const command = () => [process.execPath, '-e', program];
+  await expect(run({ ...store, program: { ...store.program, command } })).rejects.toThrow(
+    /runs, but does not respond after: listen tcp: address already in use/,
+  );
 });

@@ -49,7 +49,7 @@ function assert(isServing: boolean): void {
 /** Each of these rejects if it takes the store for unavailable. */
 const waits: Readonly<Record<string, (store: Store) => Promise<unknown>>> = {
   'the start of a cluster': ({ stage }) => {
-    const running = { ...stage.cluster, assertNoneExited: () => undefined };
+    const running = { ...stage.cluster, assertNoneExited: jest.fn(), assertNotStuck: jest.fn() };
     return untilReady(running as never, { limitMs: LIMIT_MS, signal: undefined });
   },
   'the healing of a fault': ({ stage }) => stage.untilHealed(),

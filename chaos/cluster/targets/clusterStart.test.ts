@@ -13,6 +13,7 @@ async function errorOf(
     description: { target: 'my store', how: '', memberCount: Object.keys(members).length },
     access: {},
     assertNoneExited: () => undefined,
+    assertNotStuck: () => undefined,
     members: () => Object.keys(members).map((name) => ({ name })),
     leader: () => Promise.resolve(undefined),
     status: (name: string) => {

@@ -28,6 +28,9 @@ const byDefault = [
   'stored-leases',
   'stored-alarms',
   'stored-permissions',
+  'keys-after-a-restart',
+  'keys-after-a-kill',
+  'keys-after-a-failover',
 ];
 
 // Most situations wait for much of their time, so the long list runs several at once.
@@ -59,7 +62,9 @@ async function expectFindings(
     memberCount: 1,
   });
   const findings = [...run.crashes, ...run.failures].map(({ finding }) => finding);
-  const actual = new Set(findings.map(({ signature, kind }) => (signature === name ? name : kind)));
+  // Some situations share the signature of a saved plan.
+  const own = situation.names?.signature ?? name;
+  const actual = new Set(findings.map(({ signature, kind }) => (signature === own ? own : kind)));
   const story = JSON.stringify([run.judgement, ...findings.map(({ observed }) => observed)]);
   expect({ kinds: [...actual], story }).toStrictEqual({ kinds, story });
   return findings;

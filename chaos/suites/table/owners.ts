@@ -28,9 +28,9 @@ export function withOwners(all: readonly Entry[]): readonly Entry[] {
     effect.row.control !== undefined ||
     effect.one.isOwn ||
     !ranked.slice(0, i).some((cause) => mayExplain(cause.row) && isCause(cause, effect));
-  const kept = new Set(ranked.filter(isKept).map(({ one }) => one));
+  const kept = new Set(ranked.filter(isKept));
   return all.map(([row, outcome]) => {
-    const own = outcome.mismatches?.find((one) => kept.has(one));
-    return [row, withMismatch(outcome, own)];
+    const own = met.find((one) => one.row === row && kept.has(one));
+    return [row, withMismatch(outcome, own?.one)];
   });
 }

@@ -42,7 +42,7 @@ export class Races {
     return true;
   }
 
-  /** Drops what a known race has left in a row that has neither asked for it, nor is about races. */
+  /** Drops the mismatches that a known race has left in a row which is about something else. */
   without([row, outcome]: Entry): Entry {
     if (!outcome.wasOverlapped || row.isConcurrent || !outcome.mismatches) return [row, outcome];
     const mismatches = outcome.mismatches.filter((one) => one.isOwn || !this.has(topicOf(one)));

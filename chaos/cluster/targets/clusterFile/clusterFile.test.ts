@@ -69,6 +69,7 @@ describe('a cluster file', () => {
       singlePort: true,
       listensOnOwnEntry: true,
       samePorts: true,
+      nextPorts: 1,
       helpers: { guard: { ...program, count: 2, files: { id: '2' } } },
     };
     const tls = { cacert: 'ca.pem', cert: 'cert.pem', key: 'key.pem', serverName: 'store' };

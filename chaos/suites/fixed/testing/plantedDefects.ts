@@ -344,6 +344,25 @@ const hidesKeys = (what: string, condition: string): Plant =>
   plant(what, view(`if (${condition}) given[0] = { ...given[0], key: 'none', rangeEnd: '' };`));
 
 const basicPlants: Readonly<Record<string, Plant>> = {
+  'keys-after-a-restart': ofKinds(
+    ['data-after-a-restart'],
+    hidesKeys('has no keys after a restart', 'isRestarted'),
+  ),
+  'keys-after-a-kill': ofKinds(
+    ['data-after-a-kill'],
+    hidesKeys('has no keys after a crash', 'wasKilled'),
+  ),
+  'keys-after-a-failover': steady(
+    plant(
+      'has no keys once another member leads',
+      backend(
+        'status',
+        `const { leader } = right.apply(this, given);
+        if (leader) (globalThis.leaders ??= new Set()).add(leader);`,
+      ),
+      ...hidesKeys('', 'globalThis.leaders?.size > 1').patches,
+    ),
+  ),
   'data-after-a-restart': hidesKeys('has no keys after a restart', 'isRestarted'),
   'data-after-a-power-failure': hidesKeys('has no keys after a crash', 'wasKilled'),
   'writes-at-other-members': hidesKeys('has no keys if it is m3', "process.argv.includes('m3')"),

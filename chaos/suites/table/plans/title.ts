@@ -29,8 +29,17 @@ function writesBefore(steps: readonly Step[]): readonly string[] {
     .filter((f) => f !== 'range');
 }
 
-function stateOf(writes: readonly string[]): 'new' | 'written' | 'overwritten' | 'deleted' {
-  if (writes.at(-1) === 'delete') return 'deleted';
+/** The subject of a title, by the state in which the earlier writes have left the key. */
+const subjects = {
+  new: 'A',
+  written: 'A',
+  overwritten: 'An overwritten',
+  deleted: 'A deleted',
+  recreated: 'A recreated',
+};
+
+function stateOf(writes: readonly string[]): keyof typeof subjects {
+  if (writes.includes('delete')) return writes.at(-1) === 'delete' ? 'deleted' : 'recreated';
   return writes.length === 0 ? 'new' : writes.length === 1 ? 'written' : 'overwritten';
 }
 
@@ -47,8 +56,7 @@ function titleOfRefusedWrite(steps: readonly Step[]): string | undefined {
     put: value === 0 ? creation : 'updated',
     delete: 'deleted',
   };
-  const subject = { new: 'A', written: 'A', overwritten: 'An overwritten', deleted: 'A deleted' };
-  return verbs[write.f] && `${subject[state]} key cannot be ${verbs[write.f]}`;
+  return verbs[write.f] && `${subjects[state]} key cannot be ${verbs[write.f]}`;
 }
 
 function factOf(last: Step, { field, features: [call], kind }: Mismatch): string {
@@ -58,7 +66,8 @@ function factOf(last: Step, { field, features: [call], kind }: Mismatch): string
   const sent = isRequest(last) ? requestOf(last) : undefined;
   const isOfValidity = field === 'rejected' || field === 'ignored-validity';
   const symptom = `${isOfValidity ? field : `wrong-${field}`}:${last.f}` as Symptom;
-  const failureTitle = `A ${last.f === 'txn' ? 'transaction' : last.f} returns the wrong ${name ?? field}`;
+  const request = last.f === 'txn' ? 'transaction' : last.f;
+  const failureTitle = `A ${request} returns the wrong ${name ?? field}`;
   return titleOf({ kind: { ...kinds.wrongResponse, failureTitle }, symptom, sent });
 }
 
@@ -66,10 +75,10 @@ export function titleOfPlan(steps: readonly Step[], mismatch: Mismatch): string 
   const last = steps.at(-1)!;
   const isRefused = mismatch.field === 'succeeded' && mismatch.evidence!.hadToSucceed;
   const refusal = isRefused ? titleOfRefusedWrite(steps) : undefined;
-  const state = mismatch.features[0] === 'watch' ? undefined : stateOf(writesBefore(steps));
+  const state = mismatch.features[0] === 'watch' ? 'new' : stateOf(writesBefore(steps));
   const hasLease = steps.some((step) => isTxnOperation(step) && leavesOf(step).some(isLeased));
   const needs = [
-    !refusal && (state === 'deleted' || state === 'overwritten') && `once its key is ${state}`,
+    !refusal && state !== 'new' && state !== 'written' && `once its key is ${state}`,
     hasLease && mismatch.field !== 'lease' && 'if it has a lease',
     steps.some(({ f }) => f === 'compact') && 'after a compaction',
     steps.some((step) => isRequest(step) && step.member) && 'at a follower',
