@@ -95,7 +95,9 @@ request() {
       echo 'no response'
     return
   fi
-  local run=(etcdctl "--endpoints=$scheme://127.0.0.1:${!port}" "--command-timeout=${limit}s")
+  # An old etcdctl sends "http://" as a part of the host's name, which strict servers reject.
+  local endpoint=$scheme://127.0.0.1:${!port}
+  local run=(etcdctl "--endpoints=${endpoint#http://}" "--command-timeout=${limit}s")
   run+=(-w json "${identity[@]}")
   [ $scheme = http ] || run+=(--insecure-transport=false --insecure-skip-tls-verify)
   # etcdctl prints nothing for a watch without events.
@@ -218,7 +220,7 @@ lead() {
   done
   doubt "$1 did not become the leader"
 }
-leads() { identify "$1"; [ "$(field leader)" = "$(field member_id)" ]; }
+leads() { identify "$1"; [[ $(field leader) =~ [1-9] && $(field leader) == "$(field member_id)" ]]; }
 has_other_leader() {
   local old=$2_id
   identify "$1"

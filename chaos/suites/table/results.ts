@@ -86,11 +86,28 @@ function titleOf(row: Row, outcome: Outcome): string {
 }
 
 /** One race can show in many ways, and no plan tells those apart. The link excuses none of them. */
-function withRacesJoined(all: readonly ProvenFinding[]): readonly ProvenFinding[] {
+function withRacesJoined(
+  all: readonly ProvenFinding[],
+  outcomes: Outcomes,
+): readonly ProvenFinding[] {
   const [first, ...others] = all.filter(({ finding }) => finding.traits?.includes(RACE));
-  const explainedBy = first?.finding.signature;
+  if (first === undefined) return all;
+  const alike = followerRowsLikeRaces([...outcomes]).map(signatureOfRow);
+  const explainedBy = first.finding.signature;
   return all.map((one) =>
-    others.includes(one) ? { ...one, finding: { ...one.finding, explainedBy: explainedBy! } } : one,
+    others.includes(one) || alike.includes(one.finding.signature)
+      ? { ...one, finding: { ...one.finding, explainedBy } }
+      : one,
+  );
+}
+
+/** Returns the follower rows that have failed without a plan, in a field that a race breaks. */
+function followerRowsLikeRaces(entries: readonly Entry[]): readonly Row[] {
+  const fields = entries.flatMap(([row, outcome]) =>
+    isRace(row, outcome) ? (outcome.mismatch?.field ?? []) : [],
+  );
+  return entries.flatMap(([row, { mismatch, shrunk }]) =>
+    row.needsFollowers && !shrunk && mismatch && fields.includes(mismatch.field) ? row : [],
   );
 }
 
@@ -143,7 +160,7 @@ export function resultsOfTable({ table, outcomes, incidents }: Validated): reado
     counts: { behaviours: findings.filter(({ result }) => result === 'works').length },
   };
   const ofRows = [...outcomes].flatMap((one) => failureOfRow(...one, profile) ?? []);
-  const all = withRacesJoined([...incidents, ...ofRows]);
+  const all = withRacesJoined([...incidents, ...ofRows], outcomes);
   const distinct = [...groupBy(all, ({ finding }) => finding.signature).values()];
   const results = distinct.map(([first], i) => {
     const { finding, lines, script } = first!;

@@ -20,6 +20,12 @@ function causeOf(outcome: Outcome): Mismatch | undefined {
   return [...mismatches, ...disputes].findLast(({ field }) => telling.test(field));
 }
 
+function mayShrinkTo(plan: RowPlan, other: RowPlan): boolean {
+  const endOf = ({ mismatch, steps }: RowPlan): string => `${mismatch.field} ${steps.at(-1)!.f}`;
+  const isAlike = endOf(plan) === endOf(other) && plan.key !== other.key;
+  return isAlike && plan.steps.length >= other.steps.length;
+}
+
 export class Defects {
   private readonly plans = new Map<Row, RowPlan | undefined>();
 
@@ -32,10 +38,10 @@ export class Defects {
         causeOf(outcome)?.evidence !== undefined,
     );
     const shrinkAll = (entries: readonly Entry[], atOnce: number): Promise<void> => {
-      const shrinker = new RowShrinker(attempts, stage.names.length);
+      const shrinker = new RowShrinker(attempts, stage.names.length, atOnce === 1);
       return inParallel(entries.length, atOnce, async (i) => {
         const [row, outcome] = entries[i]!;
-        this.plans.set(row, await shrinker.shrink(outcome, causeOf(outcome)!));
+        this.plans.set(row, await shrinker.shrinkRow(outcome, causeOf(outcome)!));
       });
     };
     // Beside other plans, a race can fail one whose requests do not overlap, or hide its failure.
@@ -45,7 +51,18 @@ export class Defects {
       due.filter(([row]) => !this.plans.get(row)),
       1,
     );
+    await this.shrinkAlike(due, new RowShrinker(attempts, stage.names.length, true));
     return due.length > 0;
+  }
+
+  /** Such a race may have stopped two plans of one defect at different sizes. */
+  private async shrinkAlike(due: readonly Entry[], shrinker: RowShrinker): Promise<void> {
+    const all = [...this.plans.values()].filter((plan) => plan !== undefined);
+    for (const [row] of due) {
+      const plan = this.plans.get(row);
+      if (plan && all.some((other) => mayShrinkTo(plan, other)))
+        this.plans.set(row, (await shrinker.shrink(plan.steps, plan.mismatch)) ?? plan);
+    }
   }
 
   attachedTo(entries: readonly Entry[]): readonly Entry[] {

@@ -45,13 +45,18 @@ export class RowShrinker {
   constructor(
     private readonly attempts: Attempts,
     private readonly memberCount: number,
+    /** Whether no two attempts may overlap. */
+    private readonly isAlone: boolean,
   ) {}
 
   /** Returns nothing if the requests do not fail when they are sent again, one after another. */
-  async shrink(attempt: Attempt, sought: Mismatch): Promise<RowPlan | undefined> {
-    const { memberCount } = this;
+  shrinkRow(attempt: Attempt, sought: Mismatch): Promise<RowPlan | undefined> {
     const recorded = attempt.steps!.slice(0, sought.evidence!.stepCount);
-    const whole = stepsOf(recorded, attempt.wire!.prefix);
+    return this.shrink(stepsOf(recorded, attempt.wire!.prefix), sought);
+  }
+
+  async shrink(whole: readonly Step[], sought: Mismatch): Promise<RowPlan | undefined> {
+    const { memberCount, isAlone } = this;
     if (whole.length === 0) return undefined;
     let runCount = 0;
     const failing = async (steps: readonly Step[]): Promise<readonly Step[] | undefined> => {
@@ -70,7 +75,8 @@ export class RowShrinker {
       {
         sizes: [],
         // An attempt with a watch mostly waits for further events.
-        lookaheadOf: ({ steps }) => (steps.some(({ f }) => f === 'watch') ? LOOKAHEAD : 0),
+        lookaheadOf: ({ steps }) =>
+          !isAlone && steps.some(({ f }) => f === 'watch') ? LOOKAHEAD : 0,
         // A simpler form of a request may be rejected for another reason.
         keepsRequests: this.attempts.writeMode === 'kubernetes' || sought.field === 'rejected',
         withSteps: (plan, kept) => ({ ...plan, steps: keptOf(plan.steps, kept) }),

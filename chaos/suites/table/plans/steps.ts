@@ -34,7 +34,7 @@ export function stepsOf(audited: readonly AuditedStep[], prefix: string): Steps 
 }
 
 /** Returns for each step whether it makes a new revision. */
-function writesAmong(steps: Steps): readonly boolean[] {
+export function writesAmong(steps: Steps): readonly boolean[] {
   const model = new NaiveModel();
   // The model rejects the empty key, and a lease makes no difference here.
   const mappings = {

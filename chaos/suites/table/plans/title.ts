@@ -6,7 +6,7 @@ import { isRequest, requestOf, type Step } from '../../../plans/format/plan';
 import { isTxnOperation } from '../../../plans/format/requestShapes';
 import type { Symptom } from '../../../plans/format/symptoms';
 import type { Mismatch } from '../mismatches';
-import { keysIn } from './steps';
+import { keysIn, writesAmong } from './steps';
 
 const fieldNames: Readonly<Record<string, string>> = {
   version: 'version',
@@ -14,6 +14,7 @@ const fieldNames: Readonly<Record<string, string>> = {
   create: 'create revision',
   mod: 'mod revision',
   lease: 'lease',
+  'keys-only-lease': 'lease',
   value: 'value',
   prevKv: 'previous value',
 };
@@ -21,8 +22,10 @@ const fieldNames: Readonly<Record<string, string>> = {
 /** Returns the calls that have written the keys of the last step before it. */
 function writesBefore(steps: readonly Step[]): readonly string[] {
   const keys = keysIn(steps.at(-1)!);
+  const isWrite = writesAmong(steps);
   return steps
     .slice(0, -1)
+    .filter((_, i) => isWrite[i])
     .flatMap((step): readonly Step[] => (step.f === 'txn' ? step.value.success : [step]))
     .filter((step) => isTxnOperation(step) && keysIn(step).some((key) => keys.includes(key)))
     .map(({ f }) => f)
@@ -79,7 +82,7 @@ export function titleOfPlan(steps: readonly Step[], mismatch: Mismatch): string 
   const hasLease = steps.some((step) => isTxnOperation(step) && leavesOf(step).some(isLeased));
   const needs = [
     !refusal && state !== 'new' && state !== 'written' && `once its key is ${state}`,
-    hasLease && mismatch.field !== 'lease' && 'if it has a lease',
+    hasLease && fieldNames[mismatch.field] !== 'lease' && 'if it has a lease',
     steps.some(({ f }) => f === 'compact') && 'after a compaction',
     steps.some((step) => isRequest(step) && step.member) && 'at a follower',
   ];

@@ -46,6 +46,19 @@ export const rangeBoundaryRows: RowDefinitions = {
     source: 'DeleteRangeRequest.range_end',
     run: againstModel(AROUND_SEPARATOR, op.delete('a/', { end: 'a0' })),
   },
+  'compare: a key counts as missing after its deletion, and not before': {
+    source: 'Compare.mod_revision',
+    run: againstModel(
+      'a=1',
+      ...(['mod', 'create', 'version'] as const).flatMap((target) => {
+        const create = op.txn({
+          compare: [op.compare('a', target, 0)],
+          success: [op.put('a', '2')],
+        });
+        return [create, op.delete('a'), create];
+      }),
+    ),
+  },
 };
 
 export const watchBoundaryRows: RowDefinitions = {

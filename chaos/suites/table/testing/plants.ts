@@ -73,6 +73,7 @@ const plants: Readonly<Record<string, string | Alteration>> = {
   'compact: a future revision is rejected': NEVER_COMPACTS,
   'compare: all comparisons must hold': 'KV.Txn shortens TxnRequest.compare',
   'compare: a missing key has mod revision 0': IGNORES_GUARD,
+  'compare: a key counts as missing after its deletion, and not before': IGNORES_GUARD,
   'else: the failure branch makes all its writes': 'KV.Txn shortens TxnRequest.failure',
   'several writes have one revision': 'KV.Txn shortens TxnRequest.success',
   'a read sees the writes before it': 'KV.Txn freezes RangeResponse.kvs.value',
