@@ -63,7 +63,9 @@ export const unreportedDefects: readonly UnreportedDefect[] = [
   },
   {
     store: 'kine',
-    title: 'Generated tests fail in other ways; for example, a valid compaction is rejected',
+    title:
+      'Generated tests fail in other ways; for example, a valid compaction is rejected, and ' +
+      'two concurrent puts of one key are acknowledged at the same revision',
     checks: ['generated-cases'],
   },
   {

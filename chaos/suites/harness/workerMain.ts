@@ -34,7 +34,7 @@ function situation(
     ...task,
     ...resources,
     onNotice: (text) => send({ type: 'notice', id, text }),
-    onProgress: (text) => send({ type: 'progress', id, text }),
+    onProgress: (text, doneShare) => send({ type: 'progress', id, text, doneShare }),
     onTarget: (target) => send({ type: 'target', id, target }),
   });
 }

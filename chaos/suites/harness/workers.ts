@@ -66,7 +66,8 @@ export interface HoldMessage {
 }
 
 export type FromWorker = { readonly id: number } & (
-  | { readonly type: 'notice' | 'progress' | 'lost'; readonly text: string }
+  | { readonly type: 'notice' | 'lost'; readonly text: string }
+  | { readonly type: 'progress'; readonly text: string; readonly doneShare?: number | undefined }
   | { readonly type: 'target'; readonly target: TargetReport }
   | {
       readonly type: 'end';
@@ -169,7 +170,9 @@ export class Workers implements AsyncDisposable {
           resolve(message.outcome as Outcomes[Type]);
         } else if (message.type === 'lost') resolve(message.text);
         else if (message.type === 'target') listeners.onTarget?.(message.target);
-        else listeners[message.type === 'notice' ? 'onNotice' : 'onProgress']?.(message.text);
+        else if (message.type === 'progress')
+          listeners.onProgress?.(message.text, message.doneShare);
+        else listeners.onNotice?.(message.text);
       });
       send({ type, task, id, target: withoutUsers(this.target) } as StartMessage);
       if (signal?.aborted) abort();

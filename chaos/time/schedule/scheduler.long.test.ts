@@ -219,7 +219,7 @@ it('the time left follows the pace of a job that is ten times as slow as usual',
       await pause(30_000).then(() => report('slow', done / 20));
   };
   await spansOf([{ name: 'slow', seconds: 60, run }], { onProgress: (text) => lines.push(text) });
-  expect(lines).toContain('301 s, about 5 min left, 0% done');
+  expect(lines).toContain('301 s, about 5 min left, 50% done');
 });
 
 it('no estimate is shown while its end keeps moving', async () => {

@@ -1,5 +1,5 @@
 /** Describes a run while it goes on: its time, and one line for each part. */
-import { groupBy } from '../../../src/base/helpers/lists';
+import { groupBy, sum } from '../../../src/base/helpers/lists';
 import type { Job } from './job';
 import type { RunningJob } from './pace';
 
@@ -40,7 +40,12 @@ export class Status {
       job.kind !== 'repeat' && (part === undefined || partOf(job) === part);
     const done = this.ended.filter(counts).length;
     const left = [...this.running.keys(), ...queue].filter(counts).length;
-    return `${left === 0 ? 100 : Math.floor((100 * done) / (done + left))}% done`;
+    if (left === 0) return '100% done';
+    // A long job would otherwise keep the figure still for many minutes.
+    const shares = [...this.running].map(([job, { doneShare = 0 }]) =>
+      counts(job) ? doneShare : 0,
+    );
+    return `${Math.min(99, Math.floor((100 * (done + sum(shares))) / (done + left)))}% done`;
   }
 
   describeParts(queue: readonly Job[]): readonly string[] {
