@@ -24,8 +24,8 @@ describe('the public API', () => {
 
 it('the typed programs of earlier versions compile', () => {
   // Inside the repository, the name of the package resolves to its build.
-  const programs = versionsWith('programs/typed.ts').map((one) =>
-    storedBy(one, 'programs/typed.ts'),
+  const programs = ['programs/typed.ts', 'programs/upgraded.ts'].flatMap((file) =>
+    versionsWith(file).map((version) => storedBy(version, file)),
   );
   const flags = '--ignoreConfig --noEmit --strict --skipLibCheck --module node16 --target es2022';
   const argv = ['node_modules/typescript7/bin/tsc', ...flags.split(' '), '--types', 'node,jest'];

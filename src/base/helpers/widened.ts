@@ -1,4 +1,9 @@
-/** Types for exported options that accept more than in an earlier release. */
+/**
+ * Types for exported options that accept more than in an earlier release.
+ *
+ * Never widen another option; add a new one instead. `any` keeps both the readers and the writers
+ * of a field compiling, but it breaks an exhaustive `switch`, and no other type serves all three.
+ */
 
 /** The only type that accepts the new values and is also assignable to the earlier type. */
 // oxlint-disable-next-line typescript/no-explicit-any
