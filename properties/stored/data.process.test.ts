@@ -75,6 +75,9 @@ async function withMember(directory: string, use: (client: EtcdClient) => Promis
   try {
     member.start();
     await use(member.client);
+  } catch (error) {
+    // A client only sees that nobody listens. The member's log says why.
+    throw new Error(`the test failed, and the member logged:\n${member.output}`, { cause: error });
   } finally {
     await member.close();
   }
