@@ -33,6 +33,7 @@ jobs:
       - uses: actions/setup-go@v6
         with: { go-version: '1.26.8', cache-dependency-path: docs/go/go.sum }
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
+      - run: .ci/outsideEvidence "$RUNNER_TEMP/evidence" >> "$GITHUB_ENV"
       - run: npm ci && npm test && npm run test:slow
         # Use new seeds instead of the fixed one of every commit. A failure prints its seed.
         env: { PROPERTY_SEED: random, NEWEST_PACKAGES: '1', CASES: all, SEARCHES: all, PAIRS: all }
@@ -60,6 +61,15 @@ jobs:
         env: { CHAOS_RUNTIME: container }
       - if: ${{ !cancelled() }}
         run: npm run verify -- --seed ${{ github.run_id }}
+  mutants:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 22, cache: npm }
+      # The gate tests only a sample. This fails if any mutant survives, or a harmless change fails.
+      - run: npm ci && node dist/src/cli/main.js mutants
   etcd-in-containers:
     runs-on: ubuntu-latest
     timeout-minutes: 30

@@ -7,7 +7,14 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { modelFor, modelNamed, type RegisteredModel, type Verdict } from '../../models';
 import { readHistory, type History } from '../../src/history';
-import { findHistories, jepsenLogs, keyValueLogs, NO_PUBLIC_DATA } from '../testing/publicData';
+import {
+  areHistoriesRequired,
+  findHistories,
+  jepsenLogs,
+  keyValueLogs,
+  knossosFolders,
+  NO_PUBLIC_DATA,
+} from '../testing/publicData';
 
 type Expected = Verdict['verdict'];
 
@@ -59,11 +66,17 @@ describe('generated histories get their known verdicts', () => {
 });
 
 describe('recorded histories get their known verdicts', () => {
-  /** Defines a test on the first of `folders` that exists, or skips it if none does. */
+  /** Defines a test on the first of `folders` that exists. Only optional data may be missing. */
   function testIn(folders: readonly string[], title: string, body: (folder: string) => void): void {
     const folder = findHistories(...folders);
-    if (folder === undefined) test.todo(`skipped: ${NO_PUBLIC_DATA}`);
-    else test(title, () => body(folder));
+    if (folder === undefined && !areHistoriesRequired()) {
+      test.todo(`skipped: ${NO_PUBLIC_DATA}`);
+      return;
+    }
+    test(title, () => {
+      if (folder === undefined) throw new Error(`RAFT_CRUCIBLE_HISTORIES lacks ${folders[0]}`);
+      body(folder);
+    });
   }
 
   testIn(jepsenLogs.folders, 'for the Jepsen etcd logs', (folder) => {
@@ -78,8 +91,7 @@ describe('recorded histories get their known verdicts', () => {
     ['good', 'ok'],
     ['bad', 'fail'],
   ] as const) {
-    const folders = [`knossos/data/cas-register/${kind}`, `knossos/${kind}`];
-    testIn(folders, `for the "${kind}" register histories of Knossos`, (folder) => {
+    testIn(knossosFolders(kind), `for the "${kind}" register histories of Knossos`, (folder) => {
       const fixtures = loadFrom(folder, /\.edn$/);
       expectVerdicts(
         fixtures.filter(({ history }) => history.operations.length > 0),

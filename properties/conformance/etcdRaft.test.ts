@@ -1,9 +1,9 @@
 /**
  * Runs etcd-io/raft's data-driven scripts and our own against the Raft core, byte for byte.
  *
- * ETCD_RAFT_TESTDATA locates etcd's scripts; if they are missing, they are reported as skipped.
+ * ETCD_RAFT_TESTDATA locates etcd's scripts. Without it, missing ones are reported as skipped.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NO_PUBLIC_DATA } from '../testing/publicData';
@@ -11,7 +11,7 @@ import { changeHandler } from './changeScripts';
 import { parseScript, runScript } from './datadriven';
 import { interactionHandler } from './interaction';
 import { runQuorumDirective } from './quorumScripts';
-import { describeMismatch, findScripts, ownScripts, runFile, scriptFolder } from './scripts';
+import { describeMismatch, etcdScripts, ownScripts, runFile } from './scripts';
 
 function expectPass(script: Parameters<typeof runFile>[0]): void {
   const { mismatches, directives, error } = runFile(script);
@@ -21,7 +21,7 @@ function expectPass(script: Parameters<typeof runFile>[0]): void {
 }
 
 describe('the Raft core passes the test scripts of etcd-io/raft', () => {
-  const scripts = findScripts(scriptFolder());
+  const scripts = etcdScripts();
   if (scripts.length === 0) {
     test.todo(`skipped: ${NO_PUBLIC_DATA}`);
   }
@@ -109,6 +109,17 @@ describe('the conformance harness', () => {
       expect(outcome.error).toBe('line 1: no ---- after "campaign 1"');
       const missing = runFile({ kind: 'quorum', name: 'none', path: join(directory, 'none') });
       expect(missing.error).toContain('ENOENT');
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  });
+
+  test('rejects a configured folder that lacks any kind of script', () => {
+    const directory = mkdtempSync(join(tmpdir(), 'crucible-scripts-'));
+    try {
+      mkdirSync(join(directory, 'testdata'));
+      writeFileSync(join(directory, 'testdata', 'one.txt'), '');
+      expect(() => etcdScripts(directory)).toThrow('has no scripts of quorum, confchange');
     } finally {
       rmSync(directory, { recursive: true });
     }

@@ -2,21 +2,20 @@
  * Runs etcd-io/raft's scripts and our own against the core, and prints one line for each file.
  * The last line is 'N files passed, N failed, N directives'; the exit code is 1 if any failed.
  */
-import { describeMismatch, findScripts, ownScripts, runFile, scriptFolder } from './scripts';
+import { describeMismatch, etcdScripts, ownScripts, runFile } from './scripts';
 
 /** Maximum mismatches shown per file; the first one usually causes the others. */
 const MISMATCHES_SHOWN_MAX = 3;
 
 function main(): number {
-  const folder = scriptFolder();
-  const etcdScripts = findScripts(folder);
-  if (etcdScripts.length === 0) {
-    console.log(`skipped: no scripts in ${folder}; clone etcd-io/raft, set ETCD_RAFT_TESTDATA`);
+  const outsideScripts = etcdScripts();
+  if (outsideScripts.length === 0) {
+    console.log('skipped: the scripts of etcd-io/raft; clone it, and set ETCD_RAFT_TESTDATA');
   }
   let passed = 0;
   let failed = 0;
   let directives = 0;
-  for (const script of [...etcdScripts, ...ownScripts()]) {
+  for (const script of [...outsideScripts, ...ownScripts()]) {
     const outcome = runFile(script);
     directives += outcome.directives;
     if (outcome.error !== undefined) {

@@ -3,6 +3,7 @@
  *
  * The scripts are not part of this repository. Point ETCD_RAFT_TESTDATA at a checkout of
  * etcd-io/raft, or at a folder with .txt files in `testdata`, `quorum` and `confchange`.
+ * If that variable is set, as it is in CI, missing scripts are an error and no reason to skip.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
@@ -11,7 +12,8 @@ import { parseScript, runScript, type Directive, type Mismatch } from './datadri
 import { interactionHandler } from './interaction';
 import { runQuorumDirective } from './quorumScripts';
 
-export type ScriptKind = 'interaction' | 'quorum' | 'confchange';
+const scriptKinds = ['interaction', 'quorum', 'confchange'] as const;
+export type ScriptKind = (typeof scriptKinds)[number];
 
 export interface Script {
   readonly kind: ScriptKind;
@@ -29,12 +31,18 @@ export interface ScriptOutcome {
 
 const REPOSITORY_ROOT = resolve(__dirname, '../..');
 
-/** Returns the folder that should contain etcd-io/raft's scripts. */
-export function scriptFolder(): string {
-  const configuredFolder = process.env['ETCD_RAFT_TESTDATA'];
-  return configuredFolder !== undefined && configuredFolder !== ''
-    ? resolve(configuredFolder)
-    : resolve(REPOSITORY_ROOT, '../shared/etcd-raft');
+/**
+ * Returns the scripts of etcd-io/raft; none if no folder is configured and the default is missing.
+ * @throws Error if the configured folder lacks any kind of script.
+ */
+export function etcdScripts(folder = process.env['ETCD_RAFT_TESTDATA']): readonly Script[] {
+  if (!folder) return findScripts(resolve(REPOSITORY_ROOT, '../shared/etcd-raft'));
+  const scripts = findScripts(resolve(folder));
+  const missingKinds = scriptKinds.filter((kind) => !scripts.some((one) => one.kind === kind));
+  if (missingKinds.length > 0) {
+    throw new Error(`ETCD_RAFT_TESTDATA (${folder}) has no scripts of ${missingKinds.join(', ')}`);
+  }
+  return scripts;
 }
 
 /** Returns this project's own Raft test scripts, which use the format of etcd-io/raft. */
@@ -43,7 +51,7 @@ export function ownScripts(): readonly Script[] {
 }
 
 /** Returns the test scripts under `folder`, sorted by kind and name; none if it is missing. */
-export function findScripts(folder: string): readonly Script[] {
+function findScripts(folder: string): readonly Script[] {
   return [
     ...scriptsIn(folder, 'quorum', 'quorum'),
     ...scriptsIn(folder, 'quorum/testdata', 'quorum'),

@@ -5,6 +5,11 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
+/** Whether the histories must exist, because a variable says where they are. CI sets it. */
+export function areHistoriesRequired(): boolean {
+  return Boolean(process.env['RAFT_CRUCIBLE_HISTORIES']);
+}
+
 /** Returns the first of these folders of recorded histories that exists. */
 export function findHistories(...folders: readonly string[]): string | undefined {
   const root =
@@ -39,3 +44,8 @@ export const keyValueLogs: PublicLogs = {
   names: /^c\d+-/,
   verdictOf: (file) => (file.includes('-ok') ? 'ok' : 'fail'),
 };
+
+/** Returns the folders that may hold the register histories to which Knossos gives this label. */
+export function knossosFolders(label: 'good' | 'bad'): readonly string[] {
+  return [`knossos/data/cas-register/${label}`, `knossos/${label}`];
+}

@@ -12,8 +12,18 @@ const workflow = (name: string) => parse(readPage(`.github/workflows/${name}.yml
 const commandsOf = (name: string, job: string): readonly string[] =>
   workflow(name).jobs[job]!.steps!.flatMap(({ run }) => run ?? []);
 
-it('the gate workflow runs every step of the gate', () => {
-  expect(commandsOf('gate', 'run')).toEqual(['.ci/run ${{ inputs.flags }}']);
+const CHECK_OUT_EVIDENCE = '.ci/outsideEvidence "$RUNNER_TEMP/evidence" >> "$GITHUB_ENV"';
+
+it("the gate workflow runs every step of the gate, with other projects' test data", () => {
+  expect(commandsOf('gate', 'run')).toEqual([CHECK_OUT_EVIDENCE, '.ci/run ${{ inputs.flags }}']);
+});
+
+it("each night tests every version of Node.js with other projects' test data", () => {
+  expect(commandsOf('nightly', 'tests')).toContain(CHECK_OUT_EVIDENCE);
+});
+
+it('each night runs all mutants of the simulator', () => {
+  expect(commandsOf('nightly', 'mutants')).toEqual(['npm ci && node dist/src/cli/main.js mutants']);
 });
 
 it.each([
