@@ -100,6 +100,45 @@ jobs:
       - run: sudo env "PATH=$PATH" MUTANTS=all ETCDS=/tmp/etcds npx jest plantedDefects --maxConcurrency=3
       - run: .ci/buildEtcd /tmp/etcds 3.6.8 3.6.9
       - run: ETCDS=/tmp/etcds npx jest src/testing/readme
+  kine:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 22, cache: npm }
+      - uses: actions/setup-go@v6
+        with: { go-version: stable }
+      - run: sudo ln -s "$(.ci/buildKine /tmp/kines 0.17.8)" /usr/local/bin/kine
+      - run: npm ci
+      # kine keeps its data through a kill and a restart, but not through a power failure.
+      - run: >-
+          .ci/expectVerdicts fail data-after-a-power-failure --
+          node dist/src/cli/main.js verify cluster:kine-sqlite --profile kubernetes
+          --only data-after-a-kill,data-after-a-restart,data-after-a-power-failure
+      # Which of its other defects a run finds depends on timing, so any findings are expected.
+      - run: |
+          code=0
+          node dist/src/cli/main.js verify cluster:kine-sqlite --profile kubernetes \
+            --minutes 10 --seed ${{ github.run_id }} --out runs || code=$?
+          test "$code" = 1
+      - if: always()
+        uses: actions/upload-artifact@v6
+        with: { name: kine, path: runs, retention-days: 30 }
+  findings:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
+        with: { node-version: 22, cache: npm }
+      - uses: actions/setup-go@v6
+        with: { go-version: stable }
+      - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-client strace
+      - run: .ci/buildEtcd /tmp/etcds 3.7.5 && .ci/buildKine /tmp/etcds 0.17.8
+      - run: npm ci
+      # Every command of the analyses must show its defect. Root is needed for a real ext4.
+      - run: sudo env "PATH=$PATH" ETCDS=/tmp/etcds npx jest src/testing/findings
   recipes:
     runs-on: ubuntu-latest
     timeout-minutes: 45

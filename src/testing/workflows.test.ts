@@ -22,6 +22,11 @@ it("each night tests every version of Node.js with other projects' test data", (
   expect(commandsOf('nightly', 'tests')).toContain(CHECK_OUT_EVIDENCE);
 });
 
+it('each night tests kine, and runs the commands of the analyses', () => {
+  expect(commandsOf('nightly', 'kine').join()).toContain('verify cluster:kine-sqlite');
+  expect(commandsOf('nightly', 'findings').join()).toContain('jest src/testing/findings');
+});
+
 it('each night runs all mutants of the simulator', () => {
   expect(commandsOf('nightly', 'mutants')).toEqual(['npm ci && node dist/src/cli/main.js mutants']);
 });
