@@ -27,7 +27,7 @@ for request in 'put a 2' 'get a' 'get a --consistency=s' 'endpoint status'; do
   code=1
 done
 
-kill_servers 2
+[ "${1:-}" = --control ] || kill_servers 2
 await_servers 1
 echo 'm1 serves after the backup has ended'
 exit "$code"

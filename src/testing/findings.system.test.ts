@@ -25,8 +25,6 @@ function skipReason(): string | undefined {
   return process.getuid?.() === 0 ? undefined : 'a real power failure needs root';
 }
 
-jest.setTimeout(1_800_000);
-
 describe('a command of the analyses', () => {
   const reason = skipReason();
   if (reason !== undefined) {
