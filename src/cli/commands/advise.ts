@@ -27,6 +27,7 @@ import { columnsOf } from '../../base/helpers/wrap';
 import { exitCodes, exitCodeOf } from '../../base/runtime/command/exitCodes';
 import { startTask } from '../../base/runtime/command/interrupt';
 import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
+import { liveAccessOf } from '../advise/liveAccess';
 import { StoreUnreachable } from '../advise/members';
 import { adviceNotification, unreachableNotification } from '../advise/notification';
 import { observe, type ObserveOptions } from '../advise/observe';
@@ -36,7 +37,7 @@ import { warnOnError, notify, notifyFlags } from '../notify';
 import { positiveInteger } from '../numbers';
 import { parseMemoryLimit, duration, defaultSize } from '../units';
 import { adding, Mistake, replacing } from '../usage/mistake';
-import { parseTarget, withAccess, accessFlags } from '../verify/target';
+import { accessFlags } from '../verify/target';
 import { chosenTarget, endpointsFlag } from '../verify/targetChoice';
 import { endpointsIn } from '../verify/targetSpelling';
 import { htmlFlag, jsonFlag, type Flags, type OptionsOf, newCommand } from '../flags';
@@ -156,12 +157,9 @@ function observeOptionsOf(
   options: AdviseOptions,
   command: Command,
 ): Omit<ObserveOptions, 'signal'> {
-  const target = withAccess(parseTarget(targetOf(command)), options);
-  if (target.kind !== 'endpoints') throw new UsageError('endpoints must be client URLs');
-  const urls = target.urls.map((url) => (url.includes('://') ? url : `http://${url}`));
+  const { urls, tls, user } = liveAccessOf(targetOf(command), options);
   const isDefault = (name: string): boolean => command.getOptionValueSource(name) === 'default';
   const { seconds, snapshotCount } = options;
-  const { tls, user } = target;
   return {
     urls,
     tls,

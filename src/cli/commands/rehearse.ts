@@ -29,7 +29,8 @@ const helpSections = [
   paragraph(
     'A snapshot (from "etcdctl snapshot save") is restored into three members. Without --to, a ' +
       'recovery drill times a failover, a catch-up, a replacement, a defragmentation and a ' +
-      'restart, and then compares all data.',
+      'restart, and then compares all data. With --observe, it also compares the backup with the ' +
+      'live cluster.',
   ),
   paragraph(
     'With --to, the restored members are upgraded ' +
@@ -80,7 +81,7 @@ type RehearseOptions = OptionsOf<typeof flags>;
 
 export function rehearseCommand(): Command {
   const groups = {
-    'Common options': '--from --to --etcd-flags --time-limit --memory-limit --html',
+    'Common options': '--from --to --observe --etcd-flags --time-limit --memory-limit --html',
     Restoring: '--etcdutl',
     'In a folder of nights': '--max-age --min-keys',
   };

@@ -172,6 +172,16 @@ describeWithEtcd('a drill', () => {
     },
   );
 
+  it('fails for a backup of another cluster than the observed one, but restores it', async () => {
+    await using other = await etcdProcess({ ...quickTimings, memberCount: 1 }).start();
+    const run = start(BACKUP, '--json', '--observe', other.members()[0]!.clientUrl);
+    expect(await run.code).toBe(1);
+    const report = JSON.parse(run.output.stdout) as RunReport;
+    expect(failuresOf(report).map(({ id }) => id)).toEqual(['drill-cluster']);
+    expect(report.drill?.seconds.restart).toBeGreaterThan(0);
+    expect(textIn(run.cwd) + JSON.stringify(run.output)).not.toContain(SECRET);
+  });
+
   it('keeps its copies from other users, and removes them after Ctrl-C', async () => {
     const run = start(BACKUP);
     while (!run.output.stderr.includes('restore: done')) await once(run.child.stderr, 'data');
@@ -183,6 +193,7 @@ describeWithEtcd('a drill', () => {
   it.each([
     ['empty.db', [], 1, 'it has no keys'],
     ['backup.db', ['--etcd-flags=--snapshot-cuont=5'], 64, 'snapshot-cuont'],
+    ['backup.db', ['--user=me:secret'], 64, 'need --observe'],
     ['backup.db', ['--to=etcd', '--time-limit=1s'], 64, 'applies only to a drill'],
   ])('of %s with %j exits with %i', async (file, flags, code, text) => {
     const run = start(join(ROOT, file), ...flags);

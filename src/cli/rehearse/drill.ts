@@ -26,7 +26,11 @@ import { finishRun, planOf, runFlags } from '../runOutput';
 import { runWithReport } from '../runWithReport';
 import { scratchDirectory } from '../scratchDirectory';
 import { readEtcdFlags } from '../pastedFlags';
+import { liveAccessOf, type LiveAccess } from '../advise/liveAccess';
+import { accessFlags } from '../verify/target';
+import { endpointsFlag } from '../verify/targetChoice';
 import { binariesOf } from './binaries';
+import { sampleCluster } from './liveSample';
 
 export const drillSettingFlags = {
   '--etcd-flags <flags>': {
@@ -53,7 +57,15 @@ export const drillSettingFlags = {
   },
 } satisfies Flags;
 
-export const drillFlags = { ...drillSettingFlags, ...runFlags } satisfies Flags;
+export const drillFlags = {
+  ...drillSettingFlags,
+  '--observe <endpoints>': {
+    help: 'compare the backup with this live cluster, which is only read',
+    parse: endpointsFlag['--endpoints <urls>'].parse,
+  },
+  ...accessFlags,
+  ...runFlags,
+} satisfies Flags;
 
 type DrillOptions = OptionsOf<typeof drillFlags> & {
   readonly from: string;
@@ -105,6 +117,13 @@ function programsFor(backup: string, { from, etcdutl }: DrillOptions) {
   return { etcd, tool: restoreToolFor(etcd, etcdutl) };
 }
 
+function observedCluster(options: DrillOptions): LiveAccess | undefined {
+  const { observe, cacert, cert, key, serverName, user } = options;
+  if (observe !== undefined) return liveAccessOf(`endpoints:${observe.join(',')}`, options);
+  if ([cacert, cert, key, serverName, user].every((value) => value === undefined)) return undefined;
+  throw new UsageError('--cacert, --cert, --key, --server-name and --user need --observe');
+}
+
 export async function runDrill(
   backup: string,
   options: DrillOptions,
@@ -114,11 +133,13 @@ export async function runDrill(
   using task = startTask('stopping the members');
   const plan = { ...planOf(options, invocation, task), title: 'drill', target: DRILL_TARGET };
   const finished = await runWithReport(plan, async (directory, context) => {
+    const live = observedCluster(options);
     using scratch = scratchDirectory('drill');
     return await drill({
       ...programsFor(backup, options),
       ...context,
       backup,
+      readCluster: live && ((kinds) => sampleCluster(live, kinds, task.signal)),
       flags,
       timeLimit,
       memoryLimit,

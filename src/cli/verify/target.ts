@@ -25,7 +25,7 @@ export const accessFlags = {
   '--password <text>': { help: 'password, if --user includes none', env: 'ETCDCTL_PASSWORD' },
 } satisfies Flags;
 
-type AccessOptions = OptionsOf<typeof accessFlags>;
+export type AccessOptions = OptionsOf<typeof accessFlags>;
 
 /** Adds TLS files and credentials to the target. @throws UsageError if they do not apply. */
 export function withAccess(target: TargetChoice, options: AccessOptions): TargetChoice {

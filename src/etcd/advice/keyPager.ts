@@ -37,7 +37,7 @@ const COUNT_MAX = 4_000;
 const COUNT_MIN = 200;
 
 /** Returns the first key after all keys that share `depth` bytes with this one. */
-function prefixEnd(key: string, depth: number): string | undefined {
+export function prefixEnd(key: string, depth: number): string | undefined {
   let prefix = key.slice(0, depth).padEnd(depth, '\0');
   while (prefix.endsWith('\xff')) prefix = prefix.slice(0, -1);
   if (prefix === '') return undefined;

@@ -37,7 +37,7 @@ interface DatabaseDigest {
 }
 
 /** Reading a database blocks the process, which must still notice Ctrl-C. */
-const ENTRIES_PER_TURN = 2_000;
+export const ENTRIES_PER_TURN = 2_000;
 const NO_DATABASE = 'it holds no etcd database: it is damaged, encrypted or another file type';
 
 /** The file that counts as the backup, and the newer files that do not. */

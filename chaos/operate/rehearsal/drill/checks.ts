@@ -62,6 +62,34 @@ export const stepChecks: Readonly<Record<StepName, Check>> = {
   ),
 };
 
+/** These compare the backup with the cluster of `--observe`. */
+export const comparisonChecks = {
+  cluster: drillCheck(
+    'cluster',
+    'data',
+    'The backup is from the observed cluster',
+    'The backup is from another cluster',
+  ),
+  revision: drillCheck(
+    'revision',
+    'data',
+    "The observed cluster has reached the backup's revision",
+    'The backup is ahead of the observed cluster',
+  ),
+  keys: drillCheck(
+    'keys',
+    'data',
+    "The backup has the observed cluster's keys",
+    'The backup lacks keys of the observed cluster',
+  ),
+  liveKeys: drillCheck(
+    'live-keys',
+    'data',
+    'The observed cluster still has each kind of object of the backup',
+    'The observed cluster has lost a kind of object since the backup',
+  ),
+} satisfies Readonly<Record<string, Check>>;
+
 const quotaCheck = drillCheck(
   'quota',
   'outage',

@@ -30,7 +30,16 @@ import { assertSameVersion } from '../plan';
 import { baselineOf, compare, type ClusterBaseline } from '../upgradeMembers';
 import { openBackup, type Backup } from './backup';
 import type { FolderFile } from './backupFolder';
+import { readBackupKeys } from './backupKeys';
 import { checkLimits, checkQuota, stepChecks, type DrillLimits, type StepName } from './checks';
+import {
+  compareWithCluster,
+  kindsToCount,
+  skippedComparison,
+  unansweredComparison,
+  type Comparison,
+  type LiveReader,
+} from './comparison';
 import { StepFailure } from './failures';
 import { KeyCensus } from './keyCensus';
 import {
@@ -46,6 +55,8 @@ import { Recoveries } from './steps';
 
 export interface DrillOptions extends MemberSettings, DrillLimits, ReportOptions {
   readonly backup: string;
+  /** Reads the cluster that the backup is compared with. Default: there is no comparison. */
+  readonly readCluster?: LiveReader | undefined;
   readonly seed: string;
   /** The directory of the run. It gets only the history of the load. */
   readonly directory: string;
@@ -83,6 +94,7 @@ class Drill implements AsyncDisposable {
   private recoveries: Recoveries | undefined;
   private file: BackupFile | undefined;
   private stoppedAt: StepName | undefined;
+  private comparison: Comparison | undefined;
 
   constructor(private readonly options: DrillOptions) {}
 
@@ -97,7 +109,11 @@ class Drill implements AsyncDisposable {
     const target = { name: DRILL_TARGET, how, memberCount: 3 };
     const restored = await this.step('restore', () => this.restore());
     const { file } = this;
-    const ofFile = { ...(file && { backup: file }), notes: file ? [backupLine(file)] : [] };
+    const comparison =
+      options.readCluster && (this.comparison ?? skippedComparison('the backup was not opened'));
+    results.push(...(comparison?.results ?? []));
+    const fileNotes = [...(file ? [backupLine(file)] : []), ...(comparison?.notes ?? [])];
+    const ofFile = { ...(file && { backup: file }), notes: fileNotes };
     if (restored === undefined)
       return { ...emptyReport(options, DRILL_TARGET, how), ...ofFile, properties: results };
     await this.exercise(restored);
@@ -140,12 +156,25 @@ class Drill implements AsyncDisposable {
     if (names.length > 0) onStep(`Newer, but no snapshot: ${listed(names, 3)}.`);
   }
 
+  /** A mismatch does not stop the drill, since the backup may be the only one there is. */
+  private async compareLive(backup: Backup, readCluster: LiveReader): Promise<Comparison> {
+    const { signal, onProgress } = this.options;
+    onProgress('reading the observed cluster');
+    const keys = await readBackupKeys(backup.snapshot, signal);
+    const live = await readCluster(kindsToCount(keys));
+    onProgress('restore: running');
+    if (typeof live === 'string') return unansweredComparison(live);
+    const memberIds = backup.records.members.map(({ id }) => id);
+    return compareWithCluster({ ...keys, revision: backup.revision, memberIds }, live);
+  }
+
   private async restore(): Promise<Restored> {
     const { options } = this;
     const { etcd, flags, scratch, signal, seed, directory, timeLimit = {} } = options;
     const backup = await openBackup(options.backup, scratch, signal, (file, newer) =>
       this.noteChoice(file, newer),
     );
+    if (options.readCluster) this.comparison = await this.compareLive(backup, options.readCluster);
     assertSameVersion(this.file!.path, backup.records, etcd.version);
     if (backup.records.alarms.includes('CORRUPT'))
       throw new StepFailure('the backup has a CORRUPT alarm, so a restored cluster serves no keys');
