@@ -3,6 +3,7 @@ import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 
+import { deniedText } from '../../../chaos/operate/rehearsal/drill/backup';
 import { drill } from '../../../chaos/operate/rehearsal/drill/drill';
 import { reachesOutside } from '../../../chaos/operate/rehearsal/drill/members';
 import { restoreToolFor } from '../../../chaos/cluster/restore';
@@ -17,7 +18,7 @@ import {
 } from '../../../reports/result/drills';
 import { writeAtomically } from '../../base/runtime/writeAtomically';
 import { startTask } from '../../base/runtime/command/interrupt';
-import { orUsageError, UsageError } from '../../base/runtime/command/usageError';
+import { UsageError } from '../../base/runtime/command/usageError';
 import { parseMemoryLimit, duration } from '../units';
 import type { Flags, OptionsOf } from '../flags';
 import { positiveInteger } from '../numbers';
@@ -105,11 +106,17 @@ export function parseTimeLimits(
   return limits;
 }
 
+function assertReadable(backup: string): void {
+  try {
+    if (statSync(backup, { throwIfNoEntry: false })) accessSync(backup, constants.R_OK);
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw new UsageError(code === 'EACCES' ? deniedText(backup) : `${backup}: ${message}`);
+  }
+}
+
 function programsFor(backup: string, { from, etcdutl }: DrillOptions) {
-  orUsageError(
-    backup,
-    () => statSync(backup, { throwIfNoEntry: false }) && accessSync(backup, constants.R_OK),
-  );
+  assertReadable(backup);
   const [binary, ...others] = binariesOf('--from', from);
   if (others.length > 0) throw new UsageError('--from: a drill runs one version of etcd');
   const command = findBinary(binary!);

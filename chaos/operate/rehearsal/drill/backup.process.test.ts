@@ -1,23 +1,25 @@
 /** Tests what a drill accepts as its backup and flags, and what it quotes from a log. */
 import { execSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { createCipheriv, createHash } from 'node:crypto';
 import {
   mkdirSync,
   mkdtempSync,
   rmSync,
   statfsSync,
   statSync,
+  symlinkSync,
   truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { gzipSync } from 'node:zlib';
+import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 
 import { findOnPath } from '../../../cluster/targets/processes/etcdProcess';
 import { storedSnapshot } from '../testing/snapshots';
 import { openBackup } from './backup';
+import { choiceNotes } from './backupFolder';
 import { publicReason, StepFailure } from './failures';
 import { assertStaysLocal, lagWritesOf, quotaOf } from './members';
 
@@ -164,6 +166,52 @@ describe('a folder of backups', () => {
   ])('fails for the newer, damaged %s (%#)', async (name, content, reason) => {
     const files = { 'etcd-Mon-9': snapshot, [name]: content, 'job.log': 'done' };
     expect(await choiceIn(files)).toEqual([name, expect.stringContaining(reason)]);
+  });
+
+  const cipher = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16));
+  const encrypted = cipher.update(snapshot);
+  const after = (head: string): Buffer => Buffer.concat([Buffer.from(head, 'latin1'), encrypted]);
+
+  it.each<[string, Buffer | string]>([
+    ['OpenSSL', after('Salted__')],
+    ['OpenSSL', gzipSync(after('Salted__'))],
+    ['age', archiveOf({ 'a/b': after('age-encryption.org/v1\n'), log: 'done' })],
+    ['OpenPGP', after('\x8c\x0d\x04')],
+    ['OpenPGP', after('\x85\x01\x8c\x03')],
+    ['7-Zip', after("7z\xbc\xaf'\x1c")],
+    ['zlib', deflateSync(snapshot)],
+    ['base64', packed.toString('base64')],
+    ['unknown format', encrypted],
+    ['unknown format', brotliCompressSync(snapshot)],
+    ['packed over 4 times', gzipSync(gzipSync(gzipSync(gzipSync(packed))))],
+  ])('fails for a newer file of any name, and says "%s" (%#)', async (format, content) => {
+    const reason = expect.stringMatching(`${format}.*Decrypt or unpack it`) as string;
+    expect(await choiceIn({ 'a.db': snapshot, new: content })).toEqual(['new', reason]);
+  });
+
+  it.each(['a.db.gpg', 'a.db.sig', 'pki.tar.gz.age'])('may have %s beside a.db', async (name) => {
+    const files = { 'a.db': snapshot, [name]: encrypted };
+    expect(await choiceIn(files)).toEqual(['a.db', expect.any(Number)]);
+  });
+
+  it.each<[string, (folder: string) => void]>([
+    ['unknown format', (folder) => writeFileSync(join(folder, 'a.db.gpg'), encrypted)],
+    ['a link to a file', (folder) => symlinkSync('gone', join(folder, 'b.db'))],
+  ])('fails with "%s" for a file that is days newer than a.db', async (reason, add) => {
+    const folder = folderOf({ 'a.db': snapshot });
+    add(folder);
+    const opening = openBackup(folder, folderOf({}), new AbortController().signal, () => undefined);
+    await expect(opening).rejects.toThrow(reason);
+  });
+
+  it('has a warning for an unfinished backup, and for one that is dated in the future', () => {
+    const fileOf = (path: string) => ({ path, modifiedMs: 1e9, bytes: 1 });
+    expect(choiceNotes(fileOf('a.db'), [], 1e9)).toEqual([]);
+    expect(choiceNotes(fileOf('a.db'), ['log', 'b.db.part'].map(fileOf), 0)).toEqual([
+      'Newer, but no readable snapshot: log.',
+      expect.stringMatching(/^Warning.*not finished: b.db.part/),
+      expect.stringMatching(/^Warning.*12 days in the future/),
+    ]);
   });
 
   it('fails if it has no snapshot', async () => {

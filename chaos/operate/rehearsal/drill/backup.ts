@@ -3,16 +3,18 @@
  *
  * Invariant: a newer backup is never passed over because it is damaged or cannot be read.
  */
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 
 import { TargetError } from '../../../cluster/targets/target';
+import { Undecided } from '../../../time/errors';
 import { BoltFile } from '../boltFile';
 import { readMetadata, type EtcdMetadata } from '../records';
 import { checkSnapshot } from '../snapshotFile';
 import {
+  accompanies,
   filesIn,
   isMeantAsBackup,
   isOfMember,
@@ -38,7 +40,7 @@ interface DatabaseDigest {
 
 /** Reading a database blocks the process, which must still notice Ctrl-C. */
 export const ENTRIES_PER_TURN = 2_000;
-const NO_DATABASE = 'it holds no etcd database: it is damaged, encrypted or another file type';
+const NO_DATABASE = 'it holds no etcd database: it is damaged or another file type';
 
 /** The file that counts as the backup, and the newer files that do not. */
 export type OnChoice = (file: FolderFile, newer: readonly FolderFile[]) => void;
@@ -55,27 +57,45 @@ export async function openBackup(
   const candidates = isFile ? files : withSnapshotsFirst(files.filter((one) => !isUnfinished(one)));
   const unpacker = new Unpacker(directory, signal);
   const others: FolderFile[] = [];
+  const unreadable = new Map<FolderFile, string>();
   let outcome: Backup | StepFailure | undefined;
   for (const file of candidates) {
-    outcome = await backupIn(file.path, unpacker, signal);
+    outcome = file.isBrokenLink ? undefined : await backupIn(file.path, unpacker, signal);
     if (outcome !== undefined) break;
     others.push(file);
+    if (!file.isBrokenLink && unpacker.unreadable) unreadable.set(file, unpacker.unreadable);
   }
   const found = candidates[others.length];
-  const damaged = others.find((file) => isFile || isMeantAsBackup(file, found));
+  const damaged = others.find((file) =>
+    unreadable.has(file) ? !accompanies(file, found) : isFile || isMeantAsBackup(file, found),
+  );
   const chosen = damaged ?? found;
   if (chosen === undefined) throw new StepFailure(absenceOf(source, files));
   onChoice(chosen, files.slice(0, files.indexOf(chosen)));
   if (damaged !== undefined)
-    throw new StepFailure(`${damaged.path}: ${damaged.bytes ? NO_DATABASE : 'the file is empty'}`);
+    throw new StepFailure(`${damaged.path}: ${unreadable.get(damaged) ?? defectOf(damaged)}`);
   if (outcome instanceof StepFailure) throw outcome;
   return outcome!;
 }
 
+function defectOf({ bytes, isBrokenLink }: FolderFile): string {
+  if (isBrokenLink) return 'it is a link to a file that does not exist';
+  return bytes === 0 ? 'the file is empty' : NO_DATABASE;
+}
+
 function absenceOf(source: string, [newest]: readonly FolderFile[]): string {
-  if (!existsSync(source)) return `there is no file or folder ${source}`;
+  const stats = statSync(source, { throwIfNoEntry: false });
+  if (stats === undefined) return `there is no file or folder ${source}`;
+  if (!stats.isDirectory()) return `${source} is a pipe or a device; save the backup to a file`;
   const content = newest ? `; its newest file is ${newest.path}` : '';
   return `${source} holds no etcd snapshot${content}`;
+}
+
+export function deniedText(path: string): string {
+  return (
+    `this user may not read ${path}. etcdctl makes a snapshot readable only by its owner, so have ` +
+    'the backup job hand it over, as with chown'
+  );
 }
 
 /** An archive is one backup. All its snapshots must be intact, and the highest revision counts. */
@@ -101,6 +121,7 @@ async function backupIn(
     return newest ?? (ofMember && (await verified(ofMember, signal)));
   } catch (error) {
     if (error instanceof StepFailure) return new StepFailure(`${source}: ${error.message}`);
+    if ((error as NodeJS.ErrnoException).code === 'EACCES') throw new Undecided(deniedText(source));
     throw error;
   }
 }

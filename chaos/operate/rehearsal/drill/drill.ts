@@ -28,8 +28,8 @@ import { isNotCapable } from '../../../cluster/targets/target';
 import { WaitTimeout } from '../../../time/wait';
 import { assertSameVersion } from '../plan';
 import { baselineOf, compare, type ClusterBaseline } from '../upgradeMembers';
-import { openBackup, type Backup } from './backup';
-import type { FolderFile } from './backupFolder';
+import type { Backup } from './backup';
+import { choiceNotes, type FolderFile } from './backupFolder';
 import { readBackupKeys } from './backupKeys';
 import { checkLimits, checkQuota, stepChecks, type DrillLimits, type StepName } from './checks';
 import {
@@ -41,6 +41,7 @@ import {
   type LiveReader,
 } from './comparison';
 import { StepFailure } from './failures';
+import { openFinishedBackup } from './finishedBackup';
 import { KeyCensus } from './keyCensus';
 import {
   assertStaysLocal,
@@ -93,6 +94,7 @@ class Drill implements AsyncDisposable {
   private stage: Stage | undefined;
   private recoveries: Recoveries | undefined;
   private file: BackupFile | undefined;
+  private fileNotes: readonly string[] = [];
   private stoppedAt: StepName | undefined;
   private comparison: Comparison | undefined;
 
@@ -112,7 +114,7 @@ class Drill implements AsyncDisposable {
     const comparison =
       options.readCluster && (this.comparison ?? skippedComparison('the backup was not opened'));
     results.push(...(comparison?.results ?? []));
-    const fileNotes = [...(file ? [backupLine(file)] : []), ...(comparison?.notes ?? [])];
+    const fileNotes = [...this.fileNotes, ...(comparison?.notes ?? [])];
     const ofFile = { ...(file && { backup: file }), notes: fileNotes };
     if (restored === undefined)
       return { ...emptyReport(options, DRILL_TARGET, how), ...ofFile, properties: results };
@@ -143,7 +145,8 @@ class Drill implements AsyncDisposable {
     return { ...reportOf([run], options), ...ofFile, target, properties, notes, drill: figures };
   }
 
-  private noteChoice({ path, modifiedMs }: FolderFile, newer: readonly FolderFile[]): void {
+  private noteChoice(chosen: FolderFile, newer: readonly FolderFile[]): void {
+    const { path, modifiedMs } = chosen;
     const { maxAge, onStep } = this.options;
     this.file = {
       path,
@@ -151,9 +154,8 @@ class Drill implements AsyncDisposable {
       ageSeconds: Math.max(0, Math.round((Date.now() - modifiedMs) / 1_000)),
       ageSecondsMax: maxAge && maxAge * 3_600,
     };
-    onStep(backupLine(this.file));
-    const names = newer.map((file) => file.path);
-    if (names.length > 0) onStep(`Newer, but no snapshot: ${listed(names, 3)}.`);
+    this.fileNotes = [backupLine(this.file), ...choiceNotes(chosen, newer, Date.now())];
+    for (const note of this.fileNotes) onStep(note);
   }
 
   /** A mismatch does not stop the drill, since the backup may be the only one there is. */
@@ -171,9 +173,13 @@ class Drill implements AsyncDisposable {
   private async restore(): Promise<Restored> {
     const { options } = this;
     const { etcd, flags, scratch, signal, seed, directory, timeLimit = {} } = options;
-    const backup = await openBackup(options.backup, scratch, signal, (file, newer) =>
-      this.noteChoice(file, newer),
-    );
+    const backup = await openFinishedBackup({
+      source: options.backup,
+      directory: scratch,
+      signal,
+      onChoice: (file, newer) => this.noteChoice(file, newer),
+      onWait: (path) => options.onProgress(`waiting for ${path}, which may still be written`),
+    });
     if (options.readCluster) this.comparison = await this.compareLive(backup, options.readCluster);
     assertSameVersion(this.file!.path, backup.records, etcd.version);
     if (backup.records.alarms.includes('CORRUPT'))

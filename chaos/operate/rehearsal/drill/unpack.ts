@@ -23,6 +23,7 @@ import { MachineLimit } from '../../../cluster/targets/target';
 import { beginsLikeDatabase, HEAD_BYTES } from '../boltFile';
 import { isOfMember } from './backupFolder';
 import { StepFailure } from './failures';
+import { unreadableText, whyUnreadable } from './unreadableFormats';
 
 interface Format {
   readonly program: string;
@@ -34,6 +35,8 @@ interface Format {
   readonly list?: readonly string[];
   /** The exit code with which the program has read everything, but warns. Default none. */
   readonly warningCode?: number;
+  /** The exit codes with which the program says that an entry needs a password. Default none. */
+  readonly passwordCodes?: readonly number[];
 }
 
 const INPUT = '/dev/stdin';
@@ -52,6 +55,8 @@ const formats: readonly Format[] = [
     // unzip takes a name for a pattern, and would ask the terminal for a missing password.
     extract: (entry) => ['-P', '', '-p', INPUT, entry.replaceAll(/[[*?\\]|^-/g, '\\$&')],
     warningCode: 1,
+    // It reports AES as an unsupported method.
+    passwordCodes: [81, 82],
   },
   {
     program: 'tar',
@@ -88,6 +93,8 @@ function formatOf(head: Buffer): Format | undefined {
 }
 
 export class Unpacker {
+  /** Why the last source, or a file in it, cannot be read although it may hold a database. */
+  unreadable: string | undefined;
   private readonly freeBytes: number;
 
   constructor(
@@ -100,17 +107,22 @@ export class Unpacker {
 
   /** @throws StepFailure if a program cannot read it, and MachineLimit if this machine cannot. */
   async *databasesIn(source: string): AsyncIterable<Copy> {
+    this.unreadable = undefined;
     if (!beginsLikeDatabase(await headOf(source))) {
       yield* this.unpack({ path: source, entry: source }, LAYERS_MAX);
       return;
     }
     this.assertFits(statSync(source).size);
-    const path = await this.store(createReadStream(source, { highWaterMark: MIB }));
+    const path = await this.store(source, createReadStream(source, { highWaterMark: MIB }));
     if (path !== undefined) yield { path, entry: source };
   }
 
   private async *unpack(packed: Copy, layersLeft: number): AsyncIterable<Copy> {
-    const format = formatOf(await headOf(packed.path));
+    const head = await headOf(packed.path);
+    const format = formatOf(head);
+    if (format === undefined) this.unreadable ??= whyUnreadable(packed.entry, head);
+    else if (layersLeft === 0)
+      this.unreadable ??= unreadableText(`packed over ${LAYERS_MAX} times`);
     if (format === undefined || layersLeft === 0) return;
     const listing = format.list && (await this.run(format, format.list, packed.path, text));
     const entries = listing?.split('\n').filter((entry) => /[^/]$/.test(entry)) ?? [packed.entry];
@@ -118,7 +130,7 @@ export class Unpacker {
     for (const group of partition(entries, (entry) => LIKELY_NAME.test(basename(entry)))) {
       if (hasSnapshot) return;
       for (const entry of group) {
-        const store = (chunks: AsyncIterable<Buffer>) => this.store(chunks);
+        const store = (chunks: AsyncIterable<Buffer>) => this.store(entry, chunks);
         const path = await this.run(format, format.extract(entry), packed.path, store);
         if (path === undefined) continue;
         const isDatabase = beginsLikeDatabase(await headOf(path));
@@ -133,7 +145,7 @@ export class Unpacker {
   }
 
   private async run<T>(
-    { program, warningCode }: Format,
+    { program, warningCode, passwordCodes = [] }: Format,
     argv: readonly string[],
     path: string,
     read: (output: AsyncIterable<Buffer>) => Promise<T>,
@@ -155,6 +167,8 @@ export class Unpacker {
     });
     if (child.exitCode === 0 || child.exitCode === warningCode) return result;
     if (child.exitCode === null) throw new Error(`${program} was killed by ${child.signalCode}`);
+    if (passwordCodes.includes(child.exitCode))
+      throw new StepFailure(unreadableText('an archive with a password or an unusual method'));
     const quote = errors
       .replaceAll(INPUT, 'stdin')
       .replaceAll(/[\p{C}\s]+/gu, ' ')
@@ -164,7 +178,7 @@ export class Unpacker {
   }
 
   /** Reads to the end, so that the program checks all of it. Keeps only what may be a database. */
-  private async store(chunks: AsyncIterable<Buffer>): Promise<string | undefined> {
+  private async store(entry: string, chunks: AsyncIterable<Buffer>): Promise<string | undefined> {
     const path = join(this.directory, randomUUID());
     await using file = await open(path, 'wx', 0o600);
     let [head, bytes] = [Buffer.alloc(0), 0];
@@ -177,6 +191,7 @@ export class Unpacker {
       await file.appendFile(chunk);
     }
     if (isWanted()) return path;
+    this.unreadable ??= whyUnreadable(entry, head);
     await rm(path);
     return undefined;
   }
