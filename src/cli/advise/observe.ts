@@ -7,6 +7,7 @@
  */
 import { pause } from '../../../chaos/time/wait';
 import {
+  clustersOf,
   memberAdviceFor,
   memoryOf,
   numberIn,
@@ -19,6 +20,7 @@ import {
   type EtcdctlAccess,
   type KeyFacts,
   type MemberAdvice,
+  type MemberView,
   type SampleHistory,
   type StoreAdvice,
   type WriteSummary,
@@ -29,12 +31,13 @@ import { resolveAccess, storeClient, TargetError } from '../../../chaos';
 import { knownDefects, UPSTREAM_CHECKED_ON } from '../../../reports';
 import { FROM_KEY, type EtcdClient } from '../../etcd/client';
 import { KeySearch, type SearchResult } from './keySearch';
-import { readReplicas } from './readReplicas';
+import { compareMembers } from './readReplicas';
 import { SearchGate } from './searchGate';
 import { certificatesOf } from './certificates';
 import {
   sampleMetrics,
   readClusterStatus,
+  type ClusterStatus,
   type MetricsSample,
   type MetricsEndpoints,
   isLearner,
@@ -92,26 +95,26 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
     const writes = bestSummary(written, stored);
     const { after, store } = await finalSample(client, endpoints, options);
     const isFull = store.alarms.some(({ kind }) => kind === 'NOSPACE');
-    const samples = { before, after, writes, isFull, learners: store.learners };
+    gate.admitsHashes = store.alarms.some(({ kind }) => kind === 'CORRUPT');
+    const downUrls = store.missing.map(({ url }) => url);
+    const compared = signal.aborted ? [] : endpoints.filter((url) => !downUrls.includes(url));
+    const comparison = await compareMembers(client, compared, after.scrapes, gate.admitsHashes);
+    const clusters = clustersOf(comparison.views);
+    const isSplit = clusters.length > 1;
+    const samples = { before, after, writes, isFull, isSplit, learners: store.learners };
     const { members, doubt } = membersOf(
       { ...options, isRewriting: written.isRewriting },
       samples,
       stored.facts,
     );
-    gate.admitsHashes = store.alarms.some(({ kind }) => kind === 'CORRUPT');
-    const compared = signal.aborted ? [] : [...store.members.values()];
-    const replicas = await readReplicas(client, compared, after.scrapes, gate.admitsHashes);
     const [last] = after.scrapes.values();
     const compacted = numberIn(last!, 'etcd_debugging_mvcc_compact_revision');
     const isCompacted = compacted === Number(store.revision);
-    const downUrls = store.missing.map(({ url }) => url);
-    const gaps = [...after.errors].filter(([url]) => !downUrls.includes(url)).map(([, why]) => why);
-    const { rejection } = store;
-    if (rejection !== undefined) gaps.unshift(`the alarms could not be read: ${rejection}`);
+    const gaps = [...gapsOf(store, samples), ...comparison.gaps];
     const notSeen = [error ?? written.error ?? stored.error, doubt, ...gaps].filter(Boolean);
     const quotaBytes = numberIn(last!, 'etcd_server_quota_backend_bytes');
     return {
-      ...(await collectHealth(options, samples, store.clusterId)),
+      ...(await collectHealth(options, samples, clusterIdOf(store, clusters, options))),
       members,
       writes,
       keysSeen: stored.facts.keysRead,
@@ -120,7 +123,8 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
       advice: storeAdviceFor({
         ...store,
         quotaBytes,
-        replicas,
+        replicas: comparison.replicas,
+        views: comparison.views,
         isCompacted,
         access: options.etcdctlAccess,
       }),
@@ -132,6 +136,24 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
   } finally {
     client.close();
   }
+}
+
+/** A member's advice needs both samples of its metrics. A member that is down has its own advice. */
+function gapsOf({ missing, rejection }: ClusterStatus, { before, after }: Samples): string[] {
+  const errors = new Map([...before.errors, ...after.errors]);
+  for (const { url } of missing) errors.delete(url);
+  const ofAlarms = rejection === undefined ? [] : [`the alarms could not be read: ${rejection}`];
+  return [...ofAlarms, ...errors.values()];
+}
+
+/** A stray cluster at the first endpoint must not make the `--history` file seem mistaken. */
+function clusterIdOf(
+  store: ClusterStatus,
+  clusters: readonly (readonly MemberView[])[],
+  { earlier }: ObserveOptions,
+): string | undefined {
+  const ids = clusters.map(([member]) => member!.clusterId);
+  return ids.find((id) => id === earlier?.clusterId) ?? ids[0] ?? store.clusterId;
 }
 
 /** Collects the health facts that a daily job needs: trends, certificates and known defects. */
@@ -190,6 +212,8 @@ interface Samples {
   readonly after: MetricsSample;
   readonly writes: WriteSummary | undefined;
   readonly isFull: boolean;
+  /** Whether the members belong to several clusters, whose positions cannot be compared. */
+  readonly isSplit: boolean;
   readonly learners: readonly string[];
 }
 
@@ -198,7 +222,7 @@ const DOUBT = 'too few keys were read to tell whether live data explains the siz
 /** Computes the advice for the members that responded to both scrapes, and what stays unknown. */
 function membersOf(
   options: ObserveOptions & Pick<ObservedWrites, 'isRewriting'>,
-  { before, after, writes, isFull, learners }: Samples,
+  { before, after, writes, isFull, isSplit, learners }: Samples,
   keys: KeyFacts,
 ): { readonly members: readonly MemberAdvice[]; readonly doubt: string | undefined } {
   const { memoryLimitBytes, isLimitAssumed, etcdctlAccess: access } = options;
@@ -213,7 +237,7 @@ function membersOf(
     if (first === undefined) return [];
     const memory = memoryOf(first, last, options);
     const retention = retentionOf(last, memory, keys);
-    const newestApplied = Math.max(...applied);
+    const newestApplied = isSplit ? 0 : Math.max(...applied);
     const advice = memberAdviceFor({ ...common, first, last, memory, retention, newestApplied });
     // A warning about the log is an answer, also if it rests on the observed writes alone.
     const isOpen = !advice.some(({ rule }) => rule === 'log-size');

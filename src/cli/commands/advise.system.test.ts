@@ -80,6 +80,24 @@ describeWithEtcd('advise on a live etcd', () => {
     expect(database!.bytes).toBeLessThan(10 * 2 ** 20);
   }, 900_000);
 
+  it('fails if the endpoints lead to two clusters, whichever comes first', async () => {
+    await using one = await etcdProcess({ ...quickTimings, memberCount: 1 }).start();
+    await using other = await etcdProcess({ ...quickTimings, memberCount: 1 }).start();
+    const urls = [one, other].map((cluster) => cluster.members()[0]!.clientUrl);
+    const { clusterId } = await observe({ ...baseOptions, urls: urls.slice(1) });
+    const { advice } = await observe({ ...baseOptions, urls, earlier: { clusterId, looks: [] } });
+    expect(advice).toMatchObject([{ rule: 'split-cluster', level: 'limit' }]);
+    for (const url of urls) expect(advice[0]!.what).toContain(url);
+  });
+
+  it('says that two addresses of one member hide another member', async () => {
+    await using cluster = await etcdProcess(quickTimings).start();
+    const [first, second] = cluster.members().map(({ clientUrl }) => clientUrl);
+    const alias = first!.replace('127.0.0.1', 'localhost');
+    const { advice, notSeen } = await observe({ ...baseOptions, urls: [first!, alias, second!] });
+    expect([advice, notSeen]).toEqual([[], expect.stringContaining('the same member')]);
+  });
+
   it('checks the reachable members when one member is down', async () => {
     await using cluster = await etcdProcess(quickTimings).start();
     const [first, ...others] = cluster.members();

@@ -19,6 +19,8 @@ export type { SharedAdvice } from './ruleInput';
 export { isAboutMemory, memberAdviceFor } from './rules';
 export { numberIn, scrapeOf } from './scrape';
 export type { Scrape } from './scrape';
+export { clustersOf } from './splitRules';
+export type { MemberView } from './splitRules';
 export { largestFirst, ruleNames, sharedAdvice } from './storeAdvice';
 export type { MemberAdvice, StoreAdvice } from './storeAdvice';
 export { alarmsIn, storeAdviceFor } from './storeRules';

@@ -52,6 +52,7 @@ export interface StoreAdvice {
 export const ruleNames: readonly string[] = [
   'alarm',
   'diverged',
+  'split-cluster',
   'missing-members',
   'no-leader',
   ...Object.keys(rules),

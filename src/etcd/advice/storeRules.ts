@@ -1,4 +1,4 @@
-/** Cluster-wide advice: raised alarms, diverged or unreachable members and a missing leader. */
+/** Cluster-wide advice: raised alarms, split, diverged or unreachable members and a missing leader. */
 import { divergenceAdvice } from './divergenceRules';
 import {
   atVoter,
@@ -11,6 +11,7 @@ import { commandRemedy } from './remedies';
 import type { Replicas } from './replicas';
 import type { Advice } from './ruleInput';
 import type { Alarm } from './scrape';
+import { splitAdvice, type MemberView } from './splitRules';
 import { bytesText, etcdctl, LONG_TIMEOUT } from './text';
 
 export interface MissingMember {
@@ -30,6 +31,7 @@ export interface StoreStatus extends Omit<Reach, 'urls'> {
   /** Whether `revision` is compacted already, so that etcd would reject a compaction. */
   readonly isCompacted?: boolean;
   readonly replicas?: Replicas;
+  readonly views?: readonly MemberView[];
 }
 
 const ALARM_TEXT = /\bmemberID:(\d+).*\balarm:(\w+)|\balarm:(\w+)/;
@@ -111,12 +113,14 @@ export function storeAdviceFor(status: StoreStatus): readonly Advice[] {
   const kinds = [...new Set(status.alarms.map(({ kind }) => kind))];
   const { replicas = { all: [], listed: [] } } = status;
   // `alarm disarm` clears all alarms, and a compaction erases the evidence of a divergence.
-  const divergence = divergenceAdvice(reachOf(status), replicas, kinds.includes('CORRUPT'));
+  const split = splitAdvice(reachOf(status), status.views ?? []);
+  const divergence =
+    split ?? divergenceAdvice(reachOf(status), replicas, kinds.includes('CORRUPT'));
   const postponed = divergence && {
     remedies: [{ what: 'repair the members first, and then run advise again' }],
   };
   const alarms = kinds
-    .filter((kind) => kind !== 'CORRUPT')
+    .filter((kind) => kind !== 'CORRUPT' || split !== undefined)
     .map((kind): Advice => ({
       ...(kind === 'NOSPACE' ? noSpaceAdvice(status) : otherAlarm(kind, status)),
       ...postponed,
