@@ -16,6 +16,7 @@ import {
   type StoredKey,
   type WriteSummary,
 } from '../../etcd/advice';
+import { quotaLevelOf } from '../../etcd/advice/databaseRules';
 import type { KeyValue } from '../../api';
 import { MIB } from '../../base/helpers/sizes';
 import { FROM_KEY, toWire, type EtcdClient } from '../../etcd/client';
@@ -68,6 +69,8 @@ export class KeySearch {
   private readonly startMs = performance.now();
   private readonly keyCount: number | undefined;
   private readonly compactRevision: number;
+  /** The remedy for a nearly full database depends on whether live keys fill it. */
+  private readonly isNearQuota: boolean;
   private total: number | undefined;
 
   constructor(
@@ -78,6 +81,9 @@ export class KeySearch {
     this.reader = new ThrottledReader(client, signal);
     this.keyCount = numberIn(scrape, 'etcd_debugging_mvcc_keys_total');
     this.compactRevision = numberIn(scrape, 'etcd_debugging_mvcc_compact_revision') ?? 0;
+    const usedBytes = numberIn(scrape, 'etcd_mvcc_db_total_size_in_use_in_bytes') ?? 0;
+    const quotaBytes = numberIn(scrape, 'etcd_server_quota_backend_bytes') || Infinity;
+    this.isNearQuota = quotaLevelOf(usedBytes, quotaBytes) !== undefined;
   }
 
   async run(): Promise<SearchResult> {
@@ -98,7 +104,8 @@ export class KeySearch {
   }
 
   private hasQuestion(): boolean {
-    return this.options.retentionsOf(this.sample.facts(false)).some(needsMoreKeys);
+    const retentions = this.options.retentionsOf(this.sample.facts(false));
+    return this.isNearQuota || retentions.some(needsMoreKeys);
   }
 
   private allowedSeconds(): number {

@@ -12,27 +12,30 @@ import {
   memoryOf,
   numberIn,
   retentionOf,
-  WriteSample,
+  quotaGrowthOf,
   databaseOf,
   healthWarnings,
   storeAdviceFor,
   withSample,
   type EtcdctlAccess,
   type KeyFacts,
+  type LiveKeys,
   type MemberAdvice,
+  type ObservedGrowth,
   type MemberView,
+  type Retention,
   type SampleHistory,
   type StoreAdvice,
   type WriteSummary,
 } from '../../etcd/advice';
-import { REWRITTEN_VERSION_MIN } from '../../etcd/advice/keys';
-import { LARGE_VALUE_BYTES } from '../../etcd/advice/retention';
+import { QUOTA_URGENT_SECONDS } from '../../etcd/advice/databaseRules';
 import { resolveAccess, storeClient, TargetError } from '../../../chaos';
 import { knownDefects, UPSTREAM_CHECKED_ON } from '../../../reports';
-import { FROM_KEY, type EtcdClient } from '../../etcd/client';
+import type { EtcdClient } from '../../etcd/client';
 import { KeySearch, type SearchResult } from './keySearch';
 import { compareMembers } from './readReplicas';
 import { SearchGate } from './searchGate';
+import { watchWrites, type ObservedWrites } from './watchWrites';
 import { certificatesOf } from './certificates';
 import {
   sampleMetrics,
@@ -43,9 +46,8 @@ import {
   isLearner,
 } from './members';
 
-/** The smallest possible key. */
-const FIRST_KEY = '\0';
-const WATCH_BYTES_MAX = 64 * 2 ** 20;
+/** The longest wait for a further sample, which shows whether the database keeps growing. */
+const CONFIRMATION_SECONDS_MAX = 30;
 /** How long to wait for a leader: enough for several elections of one second each. */
 const ELECTION_MS = 4_000;
 /** With fewer observed writes than this, writes are estimated from the keys' versions instead. */
@@ -79,63 +81,57 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
   const endpoints = [firstUrl, ...urls.filter((url) => url !== firstUrl)];
   const { access, error } = await accessTo(options, firstUrl);
   const gate = new SearchGate();
-  const client = storeClient(endpoints, { ...access, gate });
-  try {
-    const retentionsOf = (facts: KeyFacts) =>
-      [...before.scrapes.values()].map((one) =>
-        retentionOf(one, memoryOf(one, one, options), facts),
-      );
-    const search = new KeySearch(client, { ...options, scrape: first, retentionsOf });
-    const timeUp = pause(seconds * 1_000, signal);
-    const [written, stored] = await Promise.all([
-      watchWrites(client, timeUp),
-      search.run(),
-      timeUp,
-    ]);
-    const writes = bestSummary(written, stored);
-    const { after, store } = await finalSample(client, endpoints, options);
-    const isFull = store.alarms.some(({ kind }) => kind === 'NOSPACE');
-    gate.admitsHashes = store.alarms.some(({ kind }) => kind === 'CORRUPT');
-    const downUrls = store.missing.map(({ url }) => url);
-    const compared = signal.aborted ? [] : endpoints.filter((url) => !downUrls.includes(url));
-    const comparison = await compareMembers(client, compared, after.scrapes, gate.admitsHashes);
-    const clusters = clustersOf(comparison.views);
-    const isSplit = clusters.length > 1;
-    const samples = { before, after, writes, isFull, isSplit, learners: store.learners };
-    const { members, doubt } = membersOf(
-      { ...options, isRewriting: written.isRewriting },
-      samples,
-      stored.facts,
-    );
-    const [last] = after.scrapes.values();
-    const compacted = numberIn(last!, 'etcd_debugging_mvcc_compact_revision');
-    const isCompacted = compacted === Number(store.revision);
-    const gaps = [...gapsOf(store, samples), ...comparison.gaps];
-    const notSeen = [error ?? written.error ?? stored.error, doubt, ...gaps].filter(Boolean);
-    const quotaBytes = numberIn(last!, 'etcd_server_quota_backend_bytes');
-    return {
-      ...(await collectHealth(options, samples, clusterIdOf(store, clusters, options))),
-      members,
-      writes,
-      keysSeen: stored.facts.keysRead,
-      fullScanSeconds: stored.fullScanSeconds,
-      missing: store.missing,
-      advice: storeAdviceFor({
-        ...store,
-        quotaBytes,
-        replicas: comparison.replicas,
-        views: comparison.views,
-        isCompacted,
-        access: options.etcdctlAccess,
-      }),
-      memoryLimitBytes: options.memoryLimitBytes,
-      isLimitAssumed: options.isLimitAssumed,
-      keys: numberIn(last!, 'etcd_debugging_mvcc_keys_total') ?? stored.total,
-      notSeen: notSeen.length === 0 ? undefined : notSeen.join('; '),
-    };
-  } finally {
-    client.close();
-  }
+  using client = storeClient(endpoints, { ...access, gate });
+  const retentionsOf = (facts: KeyFacts) =>
+    [...before.scrapes.values()].map((one) => retentionOf(one, memoryOf(one, one, options), facts));
+  const search = new KeySearch(client, { ...options, scrape: first, retentionsOf });
+  const timeUp = pause(seconds * 1_000, signal);
+  const [written, stored] = await Promise.all([watchWrites(client, timeUp), search.run(), timeUp]);
+  const writes = bestSummary(written, stored);
+  const { after, store } = await finalSample(client, endpoints, options);
+  const isFull = store.alarms.some(({ kind }) => kind === 'NOSPACE');
+  gate.admitsHashes = store.alarms.some(({ kind }) => kind === 'CORRUPT');
+  const downUrls = store.missing.map(({ url }) => url);
+  const compared = signal.aborted ? [] : endpoints.filter((url) => !downUrls.includes(url));
+  const comparison = await compareMembers(client, compared, after.scrapes, gate.admitsHashes);
+  const clusters = clustersOf(comparison.views);
+  const isSplit = clusters.length > 1;
+  const observed = { ...written.summary, newKeys: written.newKeys };
+  const later = isFull ? undefined : await confirmingSample(options, before, after, observed);
+  const { learners } = store;
+  const samples = { before, after, later, writes, observed, isFull, isSplit, learners };
+  const { members, doubt, liveKeys } = membersOf(
+    { ...options, isRewriting: written.isRewriting },
+    samples,
+    stored.facts,
+  );
+  const [last] = after.scrapes.values();
+  const compacted = numberIn(last!, 'etcd_debugging_mvcc_compact_revision');
+  const isCompacted = compacted === Number(store.revision);
+  const gaps = [...gapsOf(store, samples), ...comparison.gaps];
+  const notSeen = [error ?? written.error ?? stored.error, doubt, ...gaps].filter(Boolean);
+  const quotaBytes = numberIn(last!, 'etcd_server_quota_backend_bytes');
+  return {
+    ...(await collectHealth(options, samples, clusterIdOf(store, clusters, options), liveKeys)),
+    members,
+    writes,
+    keysSeen: stored.facts.keysRead,
+    fullScanSeconds: stored.fullScanSeconds,
+    missing: store.missing,
+    advice: storeAdviceFor({
+      ...store,
+      quotaBytes,
+      replicas: comparison.replicas,
+      views: comparison.views,
+      isCompacted,
+      liveKeys,
+      access: options.etcdctlAccess,
+    }),
+    memoryLimitBytes: options.memoryLimitBytes,
+    isLimitAssumed: options.isLimitAssumed,
+    keys: numberIn(last!, 'etcd_debugging_mvcc_keys_total') ?? stored.total,
+    notSeen: notSeen.length === 0 ? undefined : notSeen.join('; '),
+  };
 }
 
 /** A member's advice needs both samples of its metrics. A member that is down has its own advice. */
@@ -161,6 +157,7 @@ async function collectHealth(
   { tls, urls, earlier, onSamples, etcdctlAccess: access }: ObserveOptions,
   { before, after }: Samples,
   clusterId: string | undefined,
+  liveKeys: LiveKeys | undefined,
 ): Promise<Pick<StoreAdvice, 'clusterId' | 'at' | 'database' | 'health' | 'defectsAsOf'>> {
   if (clusterId !== undefined && (earlier?.clusterId ?? clusterId) !== clusterId) {
     const ids = `cluster ${earlier!.clusterId}, not ${clusterId}`;
@@ -178,7 +175,7 @@ async function collectHealth(
   const facts = { members, earlier, database, certificates, nowSeconds: now.getTime() / 1_000 };
   // Look up defects only for real etcd: stores not written in Go merely emulate an etcd version.
   const etcdMembers = members.filter(({ last }) => last.goVersion !== '' && last.version !== '');
-  const health = [...healthWarnings({ ...facts, access }), ...knownDefects(etcdMembers)];
+  const health = [...healthWarnings({ ...facts, liveKeys, access }), ...knownDefects(etcdMembers)];
   const defectsAsOf = etcdMembers.length === 0 ? undefined : UPSTREAM_CHECKED_ON;
   return { clusterId, at: now.toISOString(), database, health, defectsAsOf };
 }
@@ -193,6 +190,23 @@ async function finalSample(client: EtcdClient, endpoints: readonly string[], opt
   if (firstAttempt.store.hasLeader !== false || opts.signal.aborted) return firstAttempt;
   await pause(ELECTION_MS, opts.signal);
   return sample();
+}
+
+/** A burst of writes must not fail the check, so a forecast of hours needs a second interval. */
+async function confirmingSample(
+  options: ObserveOptions,
+  before: MetricsSample,
+  after: MetricsSample,
+  observed: ObservedGrowth,
+): Promise<MetricsSample | undefined> {
+  const isInDoubt = [...after.scrapes].some(([url, last]) => {
+    const first = before.scrapes.get(url);
+    if (first === undefined || quotaGrowthOf([first, last], observed) === undefined) return false;
+    return (memoryOf(first, last, options).quota?.fullSeconds ?? Infinity) >= QUOTA_URGENT_SECONDS;
+  });
+  if (!isInDoubt) return undefined;
+  await pause(1_000 * Math.min(2 * options.seconds, CONFIRMATION_SECONDS_MAX), options.signal);
+  return options.signal.aborted ? undefined : sampleMetrics(options);
 }
 
 /** Logs in if possible. Without a leader the login fails, but the metrics are still useful. */
@@ -210,11 +224,20 @@ async function accessTo({ tls, user }: ObserveOptions, url: string) {
 interface Samples {
   readonly before: MetricsSample;
   readonly after: MetricsSample;
+  /** Taken only if the first two forecast a full quota. */
+  readonly later: MetricsSample | undefined;
   readonly writes: WriteSummary | undefined;
+  readonly observed: ObservedGrowth;
   readonly isFull: boolean;
   /** Whether the members belong to several clusters, whose positions cannot be compared. */
   readonly isSplit: boolean;
   readonly learners: readonly string[];
+}
+
+interface MemberFindings {
+  readonly members: readonly MemberAdvice[];
+  readonly doubt: string | undefined;
+  readonly liveKeys: LiveKeys | undefined;
 }
 
 const DOUBT = 'too few keys were read to tell whether live data explains the size of the';
@@ -222,9 +245,9 @@ const DOUBT = 'too few keys were read to tell whether live data explains the siz
 /** Computes the advice for the members that responded to both scrapes, and what stays unknown. */
 function membersOf(
   options: ObserveOptions & Pick<ObservedWrites, 'isRewriting'>,
-  { before, after, writes, isFull, isSplit, learners }: Samples,
+  { before, after, later, writes, observed, isFull, isSplit, learners }: Samples,
   keys: KeyFacts,
-): { readonly members: readonly MemberAdvice[]; readonly doubt: string | undefined } {
+): MemberFindings {
   const { memoryLimitBytes, isLimitAssumed, etcdctlAccess: access } = options;
   const applied = [...after.scrapes.values()].map(
     (scrape) => numberIn(scrape, 'etcd_server_proposals_applied_total') ?? 0,
@@ -232,13 +255,25 @@ function membersOf(
   const urls = [...after.scrapes.keys()];
   const common = { urls, learners, access, writes, memoryLimitBytes, isLimitAssumed, isFull };
   const unknownParts = new Set<string>();
+  const retentions: Retention[] = [];
   const members = [...after.scrapes].flatMap(([url, last]) => {
     const first = before.scrapes.get(url);
     if (first === undefined) return [];
-    const memory = memoryOf(first, last, options);
+    const growth = quotaGrowthOf([first, last, later?.scrapes.get(url)], observed);
+    const estimate = memoryOf(first, last, options);
+    const memory = growth?.isSustained ? { ...estimate, quota: growth.forecast } : estimate;
     const retention = retentionOf(last, memory, keys);
+    retentions.push(retention);
     const newestApplied = isSplit ? 0 : Math.max(...applied);
-    const advice = memberAdviceFor({ ...common, first, last, memory, retention, newestApplied });
+    const advice = memberAdviceFor({
+      ...common,
+      first,
+      last,
+      memory,
+      retention,
+      growth,
+      newestApplied,
+    });
     // A warning about the log is an answer, also if it rests on the observed writes alone.
     const isOpen = !advice.some(({ rule }) => rule === 'log-size');
     if (isOpen && retention.log === 'unknown') unknownParts.add('Raft log');
@@ -247,7 +282,9 @@ function membersOf(
     return [{ url, version: last.version, memory, databaseBytes, advice }];
   });
   const doubt = unknownParts.size === 0 ? undefined : `${DOUBT} ${[...unknownParts].join(' and ')}`;
-  return { members, doubt };
+  // If one member has free pages or old revisions, the usual steps help at least that member.
+  const isLive = retentions.every(({ liveKeys }) => liveKeys !== undefined);
+  return { members, doubt, liveKeys: isLive ? retentions[0]?.liveKeys : undefined };
 }
 
 /** Summarizes the observed writes, or estimates them from the stored keys if there were too few. */
@@ -257,41 +294,4 @@ function bestSummary(
 ): WriteSummary | undefined {
   if (summary.writes < WRITES_MIN && !isRewriting && stored.writes.writes > 0) return stored.writes;
   return summary.writes === 0 ? undefined : summary;
-}
-
-interface ObservedWrites {
-  readonly summary: WriteSummary;
-  /** Whether one of the writes replaced a large value that has often been replaced before. */
-  readonly isRewriting: boolean;
-  readonly error?: string;
-}
-
-/** Watches all keys until the time is up or `WATCH_BYTES_MAX` have been seen. */
-function watchWrites(client: EtcdClient, timeUp: Promise<unknown>): Promise<ObservedWrites> {
-  const sample = new WriteSample();
-  const startMs = performance.now();
-  let isRewriting = false;
-  return new Promise((resolve) => {
-    const finish = (endedEarly: boolean, error?: string): void => {
-      const seconds = (performance.now() - startMs) / 1_000;
-      const summary = sample.summary(seconds, endedEarly);
-      resolve({ summary, isRewriting, ...(error !== undefined && { error }) });
-      stream.close();
-    };
-    const stream = client.watch({
-      onResponse: ({ events, canceled, cancelReason }) => {
-        if (canceled) finish(true, `cannot watch all keys: ${cancelReason}`);
-        for (const { kv } of events) {
-          if (kv === undefined) continue;
-          sample.add(kv.key.toString('utf8'), kv.value.length, kv.modRevision);
-          isRewriting ||=
-            kv.value.length >= LARGE_VALUE_BYTES && kv.version >= REWRITTEN_VERSION_MIN;
-        }
-        if (sample.bytes > WATCH_BYTES_MAX) finish(true);
-      },
-      onEnd: ({ error }) => finish(true, `cannot watch all keys: ${error}`),
-    });
-    stream.create({ key: FIRST_KEY, end: FROM_KEY, filters: ['nodelete'] });
-    void timeUp.then(() => finish(false));
-  });
 }

@@ -1,8 +1,15 @@
 /** Advice rules about the database file of a member: its quota, free pages and old revisions. */
 import { MIB } from '../../base/helpers/sizes';
-import { autoCompaction, compactionCommands, defragmentation } from './maintenance';
+import {
+  autoCompaction,
+  compactionCommands,
+  defragmentation,
+  fewerKeys,
+  higherQuota,
+  liveKeysText,
+} from './maintenance';
 import { revisionsKept } from './memory';
-import { commandRemedy, smallerWrites, VIA_RESTART, type Remedy } from './remedies';
+import { commandRemedy, smallerWrites, type Remedy } from './remedies';
 import {
   culpritText,
   liveDataText,
@@ -16,12 +23,11 @@ import { numberIn } from './scrape';
 import { amountText, bytesText, countText, durationText } from './text';
 
 const HOUR = 3_600;
-/** A quota that fills sooner than this is reported as an exceeded limit, not as a warning. */
-const QUOTA_URGENT_SECONDS = 900;
+/** A quota that fills sooner than this fails at once. Slower growth must first be confirmed. */
+export const QUOTA_URGENT_SECONDS = 900;
 /** The `--auto-compaction-retention` to recommend; etcd keeps up to twice this much history. */
 const RETENTION_SECONDS = 300;
 
-const higherQuota = { what: 'raise --quota-backend-bytes', how: VIA_RESTART };
 const lessHistory = autoCompaction('to keep less history', `${RETENTION_SECONDS / 60}m`);
 
 /** Returns the steps that compact, unless there is nothing to compact, which etcd rejects. */
@@ -41,35 +47,44 @@ export function quotaLevelOf(databaseBytes: number, quotaBytes: number): AdviceL
 }
 
 export const quota: Rule = (input) => {
-  const { last, memory, isFull = false } = input;
+  const { last, memory, growth, retention, isFull = false } = input;
   const size = numberIn(last, 'etcd_mvcc_db_total_size_in_bytes') ?? 0;
   const quotaBytes = numberIn(last, 'etcd_server_quota_backend_bytes') ?? 0;
-  const { quota: forecast } = memory;
+  const forecast = growth?.isSustained ? growth.forecast : memory.quota;
   if (quotaBytes === 0 || isFull) return undefined;
-  const isSoon = forecast !== undefined && forecast.fullSeconds < QUOTA_URGENT_SECONDS;
+  const isSoon = growth?.isSustained || (forecast?.fullSeconds ?? Infinity) < QUOTA_URGENT_SECONDS;
   const coming = forecast === undefined ? undefined : isSoon ? 'limit' : 'warning';
   const currentLevel = quotaLevelOf(size, quotaBytes);
   const level = [currentLevel, coming].find((value) => value === 'limit') ?? currentLevel ?? coming;
   if (level === undefined) return undefined;
   const usageText = `the database is ${bytesText(size)}, ${share(size, quotaBytes)} of its quota`;
+  // New keys may take the last of a quota whose larger part old revisions have filled.
+  const isHistory = size > quotaBytes / 2 && (retention.liveBytes ?? size) < size / 4;
+  const newKeys = isHistory ? undefined : growth?.liveKeys;
+  const liveKeys = forecast === undefined ? retention.liveKeys : newKeys;
+  const causeText = liveKeys && `${liveKeysText(liveKeys)} fill it`;
+  const ofLiveKeys = (what: string) => ({
+    level,
+    what: `${what}; ${causeText}`,
+    remedies: [fewerKeys, higherQuota],
+  });
   if (forecast === undefined) {
+    const what = `${usageText}; at 100% all writes are rejected`;
+    if (liveKeys) return ofLiveKeys(what);
     const remedies = [...compaction(input), ...defragmentation(input), higherQuota];
-    return {
-      level,
-      what: `${usageText}; at 100% all writes are rejected`,
-      remedies,
-      inOrder: true,
-    };
+    return { level, what, remedies, inOrder: true };
   }
   const growthText = `grows by ${bytesText(60 * forecast.bytesPerSecond)} a minute`;
   const endText = `at this rate all writes are rejected in ${durationText(forecast.fullSeconds)}`;
+  const what = `${usageText}, and ${growthText}: ${endText}`;
+  if (liveKeys) return ofLiveKeys(what);
   const quotaSeconds = quotaBytes / forecast.bytesPerSecond;
   const lastingRemedy =
     quotaSeconds > 2 * RETENTION_SECONDS
       ? lessHistory
       : { what: `write less: writes fill an empty quota in ${durationText(quotaSeconds)}` };
   const remedies = [...compaction(input), lastingRemedy, higherQuota];
-  return { level, what: `${usageText}, and ${growthText}: ${endText}`, remedies, inOrder: true };
+  return { level, what, remedies, inOrder: true };
 };
 
 export const freePages: Rule = (input) => {

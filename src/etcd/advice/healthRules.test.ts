@@ -114,6 +114,13 @@ it('a full quota is forecast only after several days of steady database growth',
   expect(warningsAt(DAY, {}, { database: after(848, 948, 1_048) })).toEqual([
     'the database grows by 100 MiB a day: its quota of 2.0 GiB fills in 10 days',
   ]);
+  const levelAfter = (...sizes: readonly number[]) =>
+    healthWarnings({ members: [], certificates: [], nowSeconds: 0, database: after(...sizes) })[0]
+      ?.level;
+  expect([levelAfter(900, 1_200, 1_500), levelAfter(1_200, 1_500, 1_800)]).toEqual([
+    'warning',
+    'limit',
+  ]);
   for (const sizes of [
     [100, 900],
     [100, 100, 900],

@@ -7,8 +7,9 @@ import {
   type Counts,
 } from './counters';
 import { recentCounts, type DatabaseUsage, type SampleHistory } from './sampleHistory';
-import { autoCompaction } from './maintenance';
+import { autoCompaction, fewerKeys, higherQuota, liveKeysText } from './maintenance';
 import { commandRemedy, VIA_RESTART } from './remedies';
+import type { LiveKeys } from './retention';
 import type { SharedAdvice } from './ruleInput';
 import { numberIn, type Scrape } from './scrape';
 import {
@@ -38,12 +39,15 @@ export interface HealthInput {
   readonly members: readonly Member[];
   readonly earlier?: SampleHistory | undefined;
   readonly database?: DatabaseUsage | undefined;
+  /** Set if live keys account for the size of the database. */
+  readonly liveKeys?: LiveKeys | undefined;
   readonly certificates: readonly Certificate[];
   readonly nowSeconds: number;
   readonly access?: EtcdctlAccess | undefined;
 }
 
-type Warning = Pick<SharedAdvice, 'what' | 'remedies' | 'urls'>;
+type Warning = Pick<SharedAdvice, 'what' | 'remedies' | 'urls'> &
+  Partial<Pick<SharedAdvice, 'level'>>;
 type HealthRule = (input: HealthInput) => Warning | undefined;
 
 const DAY = 86_400;
@@ -132,14 +136,22 @@ const cutOff: HealthRule = (input) => {
 
 const TREND_SECONDS = 14 * DAY;
 
-const quotaTrend: HealthRule = ({ database }) => {
+const quotaTrend: HealthRule = ({ database, liveKeys }) => {
   if (database?.trend === undefined || database.trend.fullSeconds > TREND_SECONDS) return undefined;
   const { bytesPerDay, fullSeconds } = database.trend;
   const growthText = `the database grows by ${bytesText(bytesPerDay)} a day`;
   const quotaText = `its quota of ${bytesText(database.quotaBytes)} fills`;
+  const what = `${growthText}: ${quotaText} in ${durationText(fullSeconds)}`;
+  // A daily job would not get to warn again.
+  const level = fullSeconds <= DAY ? 'limit' : 'warning';
+  if (liveKeys !== undefined) {
+    const remedies = [fewerKeys, higherQuota];
+    return { urls: [], level, what: `${what}, mostly with ${liveKeysText(liveKeys)}`, remedies };
+  }
   return {
     urls: [],
-    what: `${growthText}: ${quotaText} in ${durationText(fullSeconds)}`,
+    level,
+    what,
     remedies: [
       autoCompaction('if nothing compacts', '1h'),
       { what: 'take a backup and delete unneeded keys, or raise --quota-backend-bytes' },

@@ -1,5 +1,6 @@
 /** Estimates the live data and the past writes of a store from its keys and their versions. */
 import { MIB } from '../../base/helpers/sizes';
+import { PrefixSizes } from './prefixes';
 import { WriteSample, type WriteSummary } from './writes';
 
 export interface StoredKey {
@@ -27,6 +28,8 @@ export interface KeyFacts {
   readonly isComplete: boolean;
   /** The rewritten keys, by total bytes written in descending order. */
   readonly rewritten: readonly RewrittenKey[];
+  /** The prefix of most of the bytes that were read, if they have one. */
+  readonly largestPrefix?: string | undefined;
 }
 
 const REWRITTEN_BYTES_MIN = 4 * MIB;
@@ -42,6 +45,7 @@ const isRewritten = (stored: StoredKey): boolean =>
 export class KeySample {
   private readonly sample = new WriteSample();
   private readonly rewritten = new Map<string, RewrittenKey>();
+  private readonly prefixes = new PrefixSizes();
   private readonly all = { keys: 0, bytes: 0 };
   private readonly typical = { keys: 0, bytes: 0 };
   private readonly recentSizes: number[] = [];
@@ -50,6 +54,7 @@ export class KeySample {
   add(stored: StoredKey): void {
     const bytes = stored.key.length + stored.valueBytes;
     const isTypical = !isRewritten(stored);
+    this.prefixes.add(stored.key, bytes);
     if (isTypical) this.recentSizes[this.typical.keys % RECENT_KEYS] = bytes;
     for (const total of isTypical ? [this.all, this.typical] : [this.all]) {
       total.keys++;
@@ -80,6 +85,7 @@ export class KeySample {
       typicalBytes: typical.bytes / Math.max(1, typical.keys),
       recentBytes: recentSizes.reduce((sum, size) => sum + size / recentSizes.length, 0),
       rewritten: this.sortedRewritten(),
+      largestPrefix: this.prefixes.largest(),
     };
   }
 

@@ -1,11 +1,12 @@
 /**
- * The steps that back up, compact and defragment a cluster.
+ * The steps that back up a cluster, and that free space in its database.
  *
  * Invariants: a backup precedes every step that deletes data, and no request goes to a learner,
  * which would reject it.
  */
 import { commandRemedy, VIA_RESTART, type Remedy } from './remedies';
-import { etcdctl, LONG_TIMEOUT, type EtcdctlAccess } from './text';
+import type { LiveKeys } from './retention';
+import { etcdctl, keyText, LONG_TIMEOUT, type EtcdctlAccess } from './text';
 
 /** Where commands can be sent. */
 export interface Reach {
@@ -59,3 +60,16 @@ export function autoCompaction(purpose: string, retention: string): Remedy {
   const flags = `--auto-compaction-mode=periodic --auto-compaction-retention=${retention}`;
   return { what: `${purpose}, take a backup and set ${flags}`, how: VIA_RESTART };
 }
+
+export const higherQuota: Remedy = { what: 'raise --quota-backend-bytes', how: VIA_RESTART };
+
+export function liveKeysText({ prefix }: LiveKeys): string {
+  return prefix === undefined ? 'live keys' : `live keys under ${keyText(prefix)}`;
+}
+
+/** Only their owner knows which keys can go, and their space is not free until they have gone. */
+export const fewerKeys: Remedy = {
+  what:
+    'have the application store fewer keys; take a backup, delete the unneeded ones, and run ' +
+    'advise again for the steps that free their space',
+};

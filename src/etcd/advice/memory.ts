@@ -258,14 +258,18 @@ const HORIZON_SECONDS = 4 * 3_600;
 /** A store that compacts regularly keeps at most this many retention periods of history. */
 const PERIODS_MAX = 2;
 
-interface QuotaForecast {
+export interface QuotaForecast {
   /** Growth rate of the database. */
   readonly bytesPerSecond: number;
   readonly fullSeconds: number;
 }
 
 /** Forecasts a full quota; undefined without a quota or growth, or if a compaction comes first. */
-function quotaForecast(first: Scrape, last: Scrape): QuotaForecast | undefined {
+export function quotaForecast(
+  first: Scrape,
+  last: Scrape,
+  horizonSeconds = HORIZON_SECONDS,
+): QuotaForecast | undefined {
   const seconds = (last.atMs - first.atMs) / 1_000;
   const quota = numberIn(last, 'etcd_server_quota_backend_bytes') ?? 0;
   if (seconds <= 0 || quota <= 0) return undefined;
@@ -280,8 +284,8 @@ function quotaForecast(first: Scrape, last: Scrape): QuotaForecast | undefined {
     return [{ bytesPerSecond, fullSeconds: Math.max(0, quota - now) / bytesPerSecond }];
   });
   const [soonest] = forecasts.sort((a, b) => a.fullSeconds - b.fullSeconds);
-  const most = isCompacted ? PERIODS_MAX * historySeconds(first, last, seconds) : HORIZON_SECONDS;
-  const isSoon = soonest !== undefined && soonest.fullSeconds <= Math.min(HORIZON_SECONDS, most);
+  const most = isCompacted ? PERIODS_MAX * historySeconds(first, last, seconds) : Infinity;
+  const isSoon = soonest !== undefined && soonest.fullSeconds <= Math.min(horizonSeconds, most);
   return isSoon ? soonest : undefined;
 }
 

@@ -5,11 +5,17 @@
 import { KIB, MIB } from '../../base/helpers/sizes';
 import { writtenBytesOf, type KeyFacts, type RewrittenKey } from './keys';
 import { entriesInMemory } from './logWindow';
-import type { MemoryEstimate } from './memory';
+import { revisionsKept, type MemoryEstimate } from './memory';
 import { numberIn, type Scrape } from './scrape';
 
 /** `unknown`: the keys that were read do not explain the size, but the others might. */
 export type Proportion = 'normal' | 'excessive' | 'unknown';
+
+/** Live keys that fill a database, so that a compaction would not help. */
+export interface LiveKeys {
+  /** The prefix of most of their bytes; undefined if there is none, or it is not known. */
+  readonly prefix: string | undefined;
+}
 
 export interface Retention {
   readonly log: Proportion;
@@ -21,6 +27,8 @@ export interface Retention {
   readonly culprit: RewrittenKey | undefined;
   /** Mean size of the entries that the log holds now. */
   readonly meanEntryBytes: number;
+  /** Set if live keys account for the size of the database file. */
+  readonly liveKeys?: LiveKeys | undefined;
 }
 
 /** A log or database below this size is never worth a restart or a search. */
@@ -33,7 +41,7 @@ export const REQUEST_BYTES_MAX = 1.5 * MIB;
 /** Half-empty pages and a few versions of each key stay below this multiple of the live data. */
 const RATIO_MAX = 4;
 /** What bbolt and the revision's metadata add to each key. */
-const KEY_OVERHEAD_BYTES = 64;
+export const KEY_OVERHEAD_BYTES = 64;
 const OVERSHOOT_MAX = 2;
 const CULPRIT_SHARE_MIN = 0.05;
 
@@ -59,6 +67,30 @@ function liveDataOf(keys: KeyFacts, keyCount: number, unexplainedBytes: number) 
   const isPlausible = extrapolate(recentBytes) <= OVERSHOOT_MAX * most;
   const expected = extrapolate(isPlausible ? recentBytes : 0) + keyCount * KEY_OVERHEAD_BYTES;
   return { bytes: Math.min(most, extrapolate(typicalBytes)), expected, most };
+}
+
+/** bbolt's pages may be half empty, so live data needs only this share of the pages in use. */
+export const PAGE_FILL_MIN = 0.4;
+/** With this share of live data, neither a compaction nor a defragmentation frees much. */
+export const LIVE_SHARE_MIN = 0.7;
+
+function liveKeysOf(scrape: Scrape, keys: KeyFacts, liveBytes = 0): LiveKeys | undefined {
+  const metric = (name: string): number => numberIn(scrape, name) ?? 0;
+  const keyCount = metric('etcd_debugging_mvcc_keys_total');
+  const usedBytes = metric('etcd_mvcc_db_total_size_in_use_in_bytes');
+  const fileBytes = metric('etcd_mvcc_db_total_size_in_bytes');
+  if (usedBytes === 0 || usedBytes < LIVE_SHARE_MIN * fileBytes) return undefined;
+  const liveShare = (liveBytes + keyCount * KEY_OVERHEAD_BYTES) / usedBytes;
+  // One revision can hold many writes, and all of them remain until the first compaction.
+  const isCompacted = metric('etcd_debugging_mvcc_compact_revision') > 0;
+  const writes = Math.max(revisionsKept(scrape), isCompacted ? 0 : metric('etcd_mvcc_put_total'));
+  const hasLittleHistory = writes <= 1.2 * keyCount && keys.rewritten.length === 0;
+  const isLive =
+    (keys.isComplete && liveShare >= LIVE_SHARE_MIN) ||
+    (hasLittleHistory && liveShare >= PAGE_FILL_MIN);
+  if (!isLive) return undefined;
+  // The first keys of an unfinished scan may not be the ones that fill the database.
+  return { prefix: 2 * keys.bytesRead >= liveBytes ? keys.largestPrefix : undefined };
 }
 
 export function retentionOf(scrape: Scrape, memory: MemoryEstimate, keys: KeyFacts): Retention {
@@ -96,6 +128,7 @@ export function retentionOf(scrape: Scrape, memory: MemoryEstimate, keys: KeyFac
     isLiveExact: keys.isComplete,
     culprit,
     meanEntryBytes,
+    liveKeys: liveKeysOf(scrape, keys, live.bytes),
   };
 }
 

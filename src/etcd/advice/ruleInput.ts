@@ -1,6 +1,7 @@
 /** The input and the result of the advice rules for one member, and the phrases that they share. */
 import type { Reach } from './maintenance';
 import type { MemoryEstimate } from './memory';
+import type { QuotaGrowth } from './quotaGrowth';
 import type { Remedy } from './remedies';
 import type { Retention } from './retention';
 import type { Scrape } from './scrape';
@@ -35,6 +36,8 @@ export interface AdviceInput extends Reach {
   readonly last: Scrape;
   readonly memory: MemoryEstimate;
   readonly retention: Retention;
+  /** Set if the database grows so fast that it would reach its quota within a day. */
+  readonly growth?: QuotaGrowth | undefined;
   /** The writes that were observed; undefined if there were none. */
   readonly writes?: WriteSummary | undefined;
   /** The memory that the machine or container gives this member. */

@@ -3,12 +3,16 @@ import { divergenceAdvice } from './divergenceRules';
 import {
   atVoter,
   compactionCommands,
+  fewerKeys,
+  higherQuota,
   learnerDefragmentation,
+  liveKeysText,
   votersOf,
   type Reach,
 } from './maintenance';
 import { commandRemedy } from './remedies';
 import type { Replicas } from './replicas';
+import type { LiveKeys } from './retention';
 import type { Advice } from './ruleInput';
 import type { Alarm } from './scrape';
 import { splitAdvice, type MemberView } from './splitRules';
@@ -30,6 +34,8 @@ export interface StoreStatus extends Omit<Reach, 'urls'> {
   readonly quotaBytes: number | undefined;
   /** Whether `revision` is compacted already, so that etcd would reject a compaction. */
   readonly isCompacted?: boolean;
+  /** Set if live keys account for the size of the database. */
+  readonly liveKeys?: LiveKeys | undefined;
   readonly replicas?: Replicas;
   readonly views?: readonly MemberView[];
 }
@@ -54,6 +60,13 @@ function noSpaceAdvice(status: StoreStatus): Advice {
   const reach = reachOf(status);
   const quota = quotaBytes > 0 ? ` of ${bytesText(quotaBytes)}` : '';
   const effect = 'even with free space, writes are rejected until you take these steps';
+  const what = `the NOSPACE alarm is raised: the database reached its quota${quota}`;
+  const advice = { rule: 'alarm', level: 'limit', inOrder: true } as const;
+  const disarm = commandRemedy(atVoter(reach, 'alarm disarm'));
+  if (status.liveKeys !== undefined) {
+    const cause = `${liveKeysText(status.liveKeys)} fill it, and writes are rejected`;
+    return { ...advice, what: `${what}; ${cause}`, remedies: [higherQuota, disarm, fewerKeys] };
+  }
   const steps = [
     ...(isCompacted ? [] : compactionCommands(reach, String(revision))),
     ...votersOf(reach).map((url) => etcdctl([url], `defrag ${LONG_TIMEOUT}`, access)),
@@ -62,15 +75,13 @@ function noSpaceAdvice(status: StoreStatus): Advice {
     commandRemedy(etcdctl([url], `defrag ${LONG_TIMEOUT}`, access), 'once that member is back up'),
   );
   return {
-    rule: 'alarm',
-    level: 'limit',
-    inOrder: true,
-    what: `the NOSPACE alarm is raised: the database reached its quota${quota}; ${effect}`,
+    ...advice,
+    what: `${what}; ${effect}`,
     remedies: [
       ...steps.map((step) => commandRemedy(step)),
       // A learner that is still full would raise the alarm again.
       ...learnerDefragmentation(reach),
-      commandRemedy(atVoter(reach, 'alarm disarm')),
+      disarm,
       ...laterSteps,
     ],
   };
