@@ -1,6 +1,6 @@
 /** What a recovery drill measures, and how reports word it. */
 import { quotaLevelOf } from '../../src/etcd/advice/databaseRules';
-import { RETAINED_BYTES_MIN } from '../../src/etcd/advice/retention';
+import { RETAINED_BYTES_MIN, type LiveKeys } from '../../src/etcd/advice/retention';
 import type { AdviceLevel } from '../../src/etcd/advice/ruleInput';
 import { amountText, bytesText, countText, durationText } from '../../src/etcd/advice/text';
 import type { CliInvocation } from './invocation';
@@ -56,7 +56,13 @@ export interface DrillFigures {
   readonly rewritten?:
     | Readonly<Record<'valueBytes' | 'writes' | 'share' | 'logEntries', number>>
     | undefined;
+  /** What all large, rewritten values add to an average entry. Older versions did not store it. */
+  readonly entryBytes?: number | undefined;
   readonly databaseBytes: number;
+  /** Set if live keys fill the database. Only the prefix of a kind of Kubernetes is stored. */
+  readonly liveKeys?: LiveKeys | undefined;
+  /** What the choice of the file and the comparison with the live cluster have noticed. */
+  readonly warnings?: readonly string[] | undefined;
   /** Undefined if the flags disable the quota. */
   readonly quotaBytes?: number | undefined;
   /** The peak of any member's anonymous memory, where that can be measured. */
@@ -113,6 +119,15 @@ export function ageProblemOf(file: BackupFile): string | undefined {
   );
 }
 
+export function quotaRemedyOf({ liveKeys }: DrillFigures): string {
+  if (liveKeys === undefined) return 'compact and defragment, or raise --quota-backend-bytes';
+  const cause =
+    liveKeys.prefix === undefined
+      ? 'live keys fill it ("crucible advise" on the live cluster names their prefix)'
+      : `live keys under ${liveKeys.prefix} fill it`;
+  return `${cause}, so delete unneeded ones, or raise --quota-backend-bytes`;
+}
+
 export function quotaProblemOf(figures: DrillFigures, level: AdviceLevel): string | undefined {
   const { databaseBytes, quotaBytes = Infinity } = figures;
   // A database that is at its quota fails the drill itself.
@@ -120,32 +135,41 @@ export function quotaProblemOf(figures: DrillFigures, level: AdviceLevel): strin
     return undefined;
   return (
     `the database takes ${quotaShareText(figures)}, and at 100% etcd rejects all writes; ` +
-    'compact and defragment, or raise --quota-backend-bytes'
+    quotaRemedyOf(figures)
   );
 }
 
 /** A restored member starts with an empty Raft log, so its memory says nothing about this. */
-function logProblemOf({ rewritten }: DrillFigures): string | undefined {
+export function logProblemOf(
+  { rewritten, entryBytes }: DrillFigures,
+  limitBytes: number = RETAINED_BYTES_MIN,
+): string | undefined {
   if (rewritten === undefined) return undefined;
   const { valueBytes, writes, share, logEntries } = rewritten;
-  const logBytes = logEntries * share * valueBytes;
-  if (logBytes < RETAINED_BYTES_MIN) return undefined;
+  const logBytes = logEntries * (entryBytes ?? share * valueBytes);
+  if (logBytes < limitBytes) return undefined;
   return (
     `a large value of ${bytesText(valueBytes)} was written ${amountText(writes, 'time')}, in ` +
     `${Number((100 * share).toPrecision(2))}% of the revisions since its creation. etcd keeps up ` +
     `to ${countText(logEntries)} entries in memory, so the Raft log of a live member would hold ` +
-    `${bytesText(logBytes)} of it. "crucible advise" on the live cluster names the key and a remedy`
+    `${bytesText(logBytes)} of such values. "crucible advise" on the live cluster names the key ` +
+    'and a remedy'
   );
 }
 
 /** Returns the warnings that fail no night. */
 export function drillWarnings(figures: DrillFigures): readonly string[] {
-  const problems = [quotaProblemOf(figures, 'warning'), logProblemOf(figures)];
+  const { warnings = [] } = figures;
+  const problems = [quotaProblemOf(figures, 'warning'), logProblemOf(figures), ...warnings];
   return problems.flatMap((problem) => (problem ? `Warning: ${problem}.` : []));
 }
 
 /** Returns the warnings of a single drill for which a night fails. */
 export function nightWarnings(figures: DrillFigures, file: BackupFile): readonly string[] {
-  const problems = [ageProblemOf(file), quotaProblemOf(figures, 'limit')];
+  const { unleasedKeys = 0, keysMin = 0 } = figures;
+  const tooFew =
+    unleasedKeys < keysMin &&
+    `the backup has fewer keys without a lease than --min-keys ${countText(keysMin)}`;
+  const problems = [ageProblemOf(file), quotaProblemOf(figures, 'limit'), tooFew];
   return problems.flatMap((problem) => (problem ? `Warning: ${problem}. This fails a night.` : []));
 }

@@ -62,7 +62,7 @@ async function compare(backup: BackupContents, ...urls: readonly string[]) {
   const text = JSON.stringify(comparison);
   expect(text).not.toContain(SECRET);
   const problems = comparison.results.filter(({ verdict }) => /fail|unknown/.test(verdict));
-  return { ids: problems.map(({ id }) => id), text };
+  return { ids: problems.map(({ id }) => id), text, warnings: comparison.warnings };
 }
 
 function without(backup: BackupContents, isLost: (key: string) => boolean): BackupContents {
@@ -76,7 +76,7 @@ describeWithEtcd('the comparison of a backup with its cluster', () => {
     await store.fill(SECRETS, 'changed');
     await store.wipe('/registry/pods/');
     const unchanged = await compare(backup, store.url);
-    expect([unchanged.ids, unchanged.text.includes('Warning')]).toEqual([[], false]);
+    expect([unchanged.ids, unchanged.warnings]).toEqual([[], []]);
     await store.fill('/registry/deployments/');
     await store.wipe(QUEUE);
     const { ids, text } = await compare(backup, store.url);

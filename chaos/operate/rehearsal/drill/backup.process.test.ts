@@ -19,7 +19,7 @@ import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import { findOnPath } from '../../../cluster/targets/processes/etcdProcess';
 import { storedSnapshot } from '../testing/snapshots';
 import { openBackup } from './backup';
-import { choiceNotes } from './backupFolder';
+import { choiceNotes, choiceWarnings } from './backupFolder';
 import { publicReason, StepFailure } from './failures';
 import { assertStaysLocal, lagWritesOf, quotaOf } from './members';
 
@@ -204,14 +204,16 @@ describe('a folder of backups', () => {
     await expect(opening).rejects.toThrow(reason);
   });
 
-  it('has a warning for an unfinished backup, and for one that is dated in the future', () => {
+  it('reports the newer files, an unfinished backup, and a date in the future', () => {
     const fileOf = (path: string) => ({ path, modifiedMs: 1e9, bytes: 1 });
     expect(choiceNotes(fileOf('a.db'), [], 1e9)).toEqual([]);
-    expect(choiceNotes(fileOf('a.db'), ['log', 'b.db.part'].map(fileOf), 0)).toEqual([
-      'Newer, but no readable snapshot: log.',
-      expect.stringMatching(/^Warning.*not finished: b.db.part/),
-      expect.stringMatching(/^Warning.*12 days in the future/),
+    const newer = ['log', 'b.db.part'].map(fileOf);
+    expect(choiceNotes(fileOf('a.db'), newer, 0)).toEqual([
+      'Newer, but no readable snapshot: log and b.db.part.',
+      expect.stringContaining('12 days in the future'),
     ]);
+    expect(choiceWarnings(newer)).toEqual(['a later backup was not finished: b.db.part']);
+    expect(choiceWarnings([fileOf('log')])).toEqual([]);
   });
 
   it('fails if it has no snapshot', async () => {

@@ -36,6 +36,8 @@ interface DatabaseDigest {
   readonly revision: number;
   /** Covers every stored revision of every key, and the leases, users and roles. */
   readonly checksum: number;
+  /** The size of all stored revisions, without free pages. */
+  readonly revisionBytes: number;
 }
 
 /** Reading a database blocks the process, which must still notice Ctrl-C. */
@@ -146,13 +148,16 @@ export async function digestOf(database: string, signal: AbortSignal): Promise<D
   using file = new BoltFile(database);
   // A compaction removes the newest revision if that was a deletion.
   let revision = Number(file.bucket('meta')?.get('finishedCompactRev')?.readBigInt64BE() ?? 1);
-  let [checksum, count] = [0, 0];
+  let [checksum, count, revisionBytes] = [0, 0, 0];
   for (const bucket of ['key', 'lease', 'authUsers', 'authRoles']) {
     for (const [key, value] of file.entries(bucket)) {
       checksum = crc32(value, crc32(key, checksum));
-      if (bucket === 'key') revision = Math.max(revision, Number(key.readBigInt64BE()));
+      if (bucket === 'key') {
+        revision = Math.max(revision, Number(key.readBigInt64BE()));
+        revisionBytes += key.length + value.length;
+      }
       if (++count % ENTRIES_PER_TURN === 0) await setImmediate(undefined, { signal });
     }
   }
-  return { revision, checksum };
+  return { revision, checksum, revisionBytes };
 }

@@ -2,7 +2,6 @@
 import { lstatSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-import { partition } from '../../../../src/base/helpers/lists';
 import { listed } from '../../../../src/base/helpers/words';
 import { durationText } from '../../../../src/etcd/advice';
 import { MachineLimit } from '../../../cluster/targets/target';
@@ -98,24 +97,29 @@ export function accompanies(file: FolderFile, backup: FolderFile | undefined): b
   return SETTINGS_NAME.test(basename(file.path)) && !isMeantAsBackup(file, backup);
 }
 
+const namesOf = (files: readonly FolderFile[]): string =>
+  listed(
+    files.map(({ path }) => path),
+    NAMES_SHOWN,
+  );
+
 /** Says which files the choice has passed over, and what may have misled it. */
 export function choiceNotes(
   chosen: FolderFile,
   newer: readonly FolderFile[],
   nowMs: number,
 ): readonly string[] {
-  const [unfinished, others] = partition(newer, isUnfinished).map((files) =>
-    listed(
-      files.map(({ path }) => path),
-      NAMES_SHOWN,
-    ),
-  );
   const aheadMs = chosen.modifiedMs - nowMs;
   return [
-    others && `Newer, but no readable snapshot: ${others}.`,
-    unfinished && `Warning: a later backup was begun, but not finished: ${unfinished}.`,
+    newer.length > 0 && `Newer, but no readable snapshot: ${namesOf(newer)}.`,
     aheadMs > RUN_MS &&
-      `Warning: the backup is dated ${durationText(aheadMs / 1_000)} in the future, so its age ` +
-        'is unknown, and it may hide newer backups; check the clocks.',
+      `The backup is dated ${durationText(aheadMs / 1_000)} in the future, so its age is ` +
+        'unknown, and it may hide newer backups; check the clocks.',
   ].flatMap((note) => note || []);
+}
+
+/** A job that dies each night leaves only such files, while the last good backup grows old. */
+export function choiceWarnings(newer: readonly FolderFile[]): readonly string[] {
+  const unfinished = newer.filter(isUnfinished);
+  return unfinished.length > 0 ? [`a later backup was not finished: ${namesOf(unfinished)}`] : [];
 }

@@ -2,7 +2,13 @@
 import { defineCheck, type Check } from '../../../../models';
 import type { Category } from '../../../../models/check';
 import { inconclusive, type CheckResult } from '../../../../reports';
-import { timedSteps, type DrillFigures, type TimedStep } from '../../../../reports/result/drills';
+import {
+  logProblemOf,
+  quotaRemedyOf,
+  timedSteps,
+  type DrillFigures,
+  type TimedStep,
+} from '../../../../reports/result/drills';
 import { formatSeconds } from '../../../../reports/result/runReport';
 import { bytesText } from '../../../../src/etcd/advice';
 import { decided } from '../../../suites/harness/scenario';
@@ -103,11 +109,16 @@ const memoryCheck = drillCheck(
   'A member exceeded the memory limit',
 );
 
-export function checkQuota(
-  { databaseBytes, quotaBytes = Infinity }: DrillFigures,
-  hasAlarm: boolean,
-): CheckResult {
-  const remedy = 'compact and defragment, or raise --quota-backend-bytes';
+const logCheck = drillCheck(
+  'log-memory',
+  'resources',
+  'The Raft log of a live member fits into the memory limit',
+  'The Raft log of a live member would exceed the memory limit',
+);
+
+export function checkQuota(figures: DrillFigures, hasAlarm: boolean): CheckResult {
+  const { databaseBytes, quotaBytes = Infinity } = figures;
+  const remedy = quotaRemedyOf(figures);
   const state = hasAlarm
     ? 'the backup has a NOSPACE alarm, so a restored cluster rejects writes until it is disarmed'
     : `the database has ${bytesText(databaseBytes)}, and the quota is ${bytesText(quotaBytes)}`;
@@ -117,9 +128,10 @@ export function checkQuota(
 
 /** A step that did not finish has no time, and its own check says so. */
 export function checkLimits(
-  { seconds, memoryBytes }: DrillFigures,
+  figures: DrillFigures,
   { timeLimit = {}, memoryLimit }: DrillLimits,
 ): readonly CheckResult[] {
+  const { seconds, memoryBytes } = figures;
   const ofTimes = timedSteps.flatMap((step) => {
     const [actual, limit] = [seconds[step], timeLimit[step]];
     if (actual === undefined || limit === undefined) return [];
@@ -134,9 +146,13 @@ export function checkLimits(
     return decided(check, { seconds: actual }, actual > limit && { observed });
   });
   if (memoryLimit === undefined) return ofTimes;
-  if (memoryBytes === undefined)
-    return [...ofTimes, inconclusive(memoryCheck, {}, 'memory can be measured only on Linux')];
-  const observed =
-    `a member used ${bytesText(memoryBytes)}, ` + `and the limit is ${bytesText(memoryLimit)}`;
-  return [...ofTimes, decided(memoryCheck, {}, memoryBytes > memoryLimit && { observed })];
+  const limitText = `the limit is ${bytesText(memoryLimit)}`;
+  const forecast = logProblemOf(figures, memoryLimit);
+  const ofLog = decided(logCheck, {}, !!forecast && { observed: `${limitText}, but ${forecast}` });
+  if (memoryBytes === undefined) {
+    const reason = 'memory can be measured only on Linux';
+    return [...ofTimes, inconclusive(memoryCheck, {}, reason), ofLog];
+  }
+  const observed = `a member used ${bytesText(memoryBytes)}, and ${limitText}`;
+  return [...ofTimes, decided(memoryCheck, {}, memoryBytes > memoryLimit && { observed }), ofLog];
 }

@@ -44,6 +44,7 @@ export type LiveReader = (kinds: readonly string[]) => Promise<LiveSample | stri
 export interface Comparison {
   readonly results: readonly CheckResult[];
   readonly notes: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 type Entry = readonly [key: string, state: KeyState];
@@ -84,11 +85,15 @@ function placeText(kind: string, [first]: readonly Entry[]): string {
 
 export function unansweredComparison(reason: string): Comparison {
   const results = Object.values(checks).map((check) => inconclusive(check, {}, reason));
-  return { results, notes: [] };
+  return { results, notes: [], warnings: [] };
 }
 
 export function skippedComparison(reason: string): Comparison {
-  return { results: Object.values(checks).map((check) => skipped(check, reason)), notes: [] };
+  return {
+    results: Object.values(checks).map((check) => skipped(check, reason)),
+    notes: [],
+    warnings: [],
+  };
 }
 
 export function compareWithCluster(backup: BackupContents, live: LiveSample): Comparison {
@@ -98,8 +103,7 @@ export function compareWithCluster(backup: BackupContents, live: LiveSample): Co
   // A restore gives all members new ids, but keeps the keys and their revisions.
   const sharesHistory = older.length > 0 && missing.length === 0;
   const notes = [comparedText(backup, live, older.length)];
-  if (live.silentUrls.length > 0)
-    notes.push(`Warning: ${listed(live.silentUrls)} did not respond, so the others were compared.`);
+  const warnings = live.silentUrls.map((url) => `${url} did not respond, so it was not compared`);
   if (!sharesMember && !sharesHistory) {
     if (live.gap !== undefined && missing.length === 0)
       return unansweredComparison(`the backup has none of the cluster's members, and ${live.gap}`);
@@ -107,7 +111,7 @@ export function compareWithCluster(backup: BackupContents, live: LiveSample): Co
       `it has none of the cluster's members, and ${historyText(older.length, missing.length)}; ` +
       'check the endpoint of the job that takes the backups';
     const others = skippedComparison('the backup is from another cluster').results.slice(1);
-    return { results: [decided(checks.cluster, {}, { observed }), ...others], notes };
+    return { results: [decided(checks.cluster, {}, { observed }), ...others], notes, warnings };
   }
   if (!sharesMember)
     notes.push('All members have changed since the backup, as in a restore, but the keys match.');
@@ -123,8 +127,9 @@ export function compareWithCluster(backup: BackupContents, live: LiveSample): Co
     decided(checks.keys, {}, problem(missingText || ofBackup.loss), live.gap),
     decided(checks.liveKeys, {}, problem(ofCluster.loss), live.gap),
   ];
-  const warnings = [missingText ? false : ofBackup.warning, ofCluster.warning].filter(Boolean);
-  return { results, notes: [...notes, ...warnings.map((text) => `Warning: ${text}.`)] };
+  if (ofBackup.warning && !missingText) warnings.push(ofBackup.warning);
+  if (ofCluster.warning) warnings.push(ofCluster.warning);
+  return { results, notes, warnings };
 }
 
 function isInBackup([key, live]: Entry, { keys, revision }: BackupContents): boolean {

@@ -29,7 +29,7 @@ import { WaitTimeout } from '../../../time/wait';
 import { assertSameVersion } from '../plan';
 import { baselineOf, compare, type ClusterBaseline } from '../upgradeMembers';
 import type { Backup } from './backup';
-import { choiceNotes, type FolderFile } from './backupFolder';
+import { choiceNotes, choiceWarnings, type FolderFile } from './backupFolder';
 import { readBackupKeys } from './backupKeys';
 import { checkLimits, checkQuota, stepChecks, type DrillLimits, type StepName } from './checks';
 import {
@@ -95,6 +95,7 @@ class Drill implements AsyncDisposable {
   private recoveries: Recoveries | undefined;
   private file: BackupFile | undefined;
   private fileNotes: readonly string[] = [];
+  private fileWarnings: readonly string[] = [];
   private stoppedAt: StepName | undefined;
   private comparison: Comparison | undefined;
 
@@ -129,7 +130,10 @@ class Drill implements AsyncDisposable {
       objects: census.objects,
       keysMin: options.minKeys,
       rewritten: census.rewritten && { ...census.rewritten, logEntries: mostEntries },
+      entryBytes: census.entryBytes || undefined,
       databaseBytes: backup.databaseBytes,
+      liveKeys: census.liveKeysIn(backup),
+      warnings: [...this.fileWarnings, ...(comparison?.warnings ?? [])],
       quotaBytes: quotaOf(options.flags),
       memoryBytes: Math.round(peakMemoryMiB(run.series) * MIB) || undefined,
       seconds,
@@ -155,6 +159,7 @@ class Drill implements AsyncDisposable {
       ageSecondsMax: maxAge && maxAge * 3_600,
     };
     this.fileNotes = [backupLine(this.file), ...choiceNotes(chosen, newer, Date.now())];
+    this.fileWarnings = choiceWarnings(newer);
     for (const note of this.fileNotes) onStep(note);
   }
 
