@@ -35,6 +35,42 @@ it.each([
   expect(notes[0]).not.toContain('real');
 });
 
+it.each([
+  '#[Member]\nETCD_NAME="real"\nETCD_QUOTA_BACKEND_BYTES="8000"\n#ETCD_PRE_VOTE=true\nETCD_LOGGER=',
+  'export ETCD_QUOTA_BACKEND_BYTES=8000\r\nexport ETCDCTL_USER=root:real\r\nGOGC=50\r\n',
+  'ETCD_ROOT_PASSWORD=real ETCD_QUOTA_BACKEND_BYTES=8000 etcd',
+  '-e ETCD_QUOTA_BACKEND_BYTES=8000 --env ETCD_SNAPSHOTS_DIR=/real',
+  "environment:\n  ETCD_QUOTA_BACKEND_BYTES: '8000'\n  ETCD_DATA_DIR: /real",
+  'env:\n- name: ETCD_QUOTA_BACKEND_BYTES\n  value: "8000"\n- name: ETCD_NAME\n  value: real',
+  '[Service]\nType=notify\nEnvironment="ETCD_QUOTA_BACKEND_BYTES=8000" "ETCD_NAME=real"\n' +
+    'EnvironmentFile=-/real\nExecStart=/usr/bin/etcd $DAEMON_ARGS\nLimitNOFILE=65536',
+  'ETCD_VERSION=real\nETCD_OPTS="--quota-backend-bytes 8000"',
+])('the variables %j set the quota, as a text and as a file', (text) => {
+  expect(parseEtcdFlags(text)).toEqual(['--quota-backend-bytes=8000']);
+  writeFileSync(CONFIG, text.replace(/^-e | --env/g, '\n'));
+  expect(parseEtcdFlags(`--config-file ${CONFIG}`)).toEqual(['--quota-backend-bytes=8000']);
+  expect(notes).toEqual([expect.stringContaining('Ignored'), expect.stringContaining('Ignored')]);
+  expect(notes.join()).not.toContain('real');
+});
+
+it('a flag follows the variable that it overrides, and its value may look like a variable', () => {
+  expect(parseEtcdFlags('--max-wals=2 --feature-gates A=true ETCD_MAX_WALS=1')).toEqual([
+    '--max-wals=1',
+    '--max-wals=2',
+    '--feature-gates=A=true',
+  ]);
+});
+
+it.each([
+  ['socket-options:\n  reuse-port: true\nmax-wals: 2', ['--max-wals=2']],
+  ['future:\n- deep: {a: 1}\nfeature-gates: {A: true}', ['--feature-gates=A=true']],
+  ['corrupt-check-time: 5e+09', ['--corrupt-check-time=5000000000ns']],
+  ['token: real\netcd-arg:\n- max-wals=2\n- --data-dir=/real', ['--max-wals=2']],
+])('the configuration file %j has the flags %j', (content, flags) => {
+  writeFileSync(CONFIG, content);
+  expect(parseEtcdFlags(`--config-file=${CONFIG}`)).toEqual(flags);
+});
+
 it('flags that only tune a member get no note', () => {
   expect([parseEtcdFlags(` ${tuning.join('\n ')}`), notes]).toEqual([tuning, []]);
 });
@@ -65,7 +101,8 @@ it('a configuration file replaces the other flags, and only its tuning remains',
 
 it.each([
   ['name: a\ntoken: secret: b\n', /: line 2 is not valid YAML\.$/],
-  ['ETCD_NAME=a\n', /not a YAML map/],
+  ['secret\n', /not a YAML map/],
+  ['ETCD_CONFIG_FILE=other.yaml\n', /pass that one\.$/],
 ])('the configuration file %j is rejected without a quote', (content, reason) => {
   writeFileSync(CONFIG, content);
   expect(() => parseEtcdFlags(`--config-file=${CONFIG}`)).toThrow(reason);

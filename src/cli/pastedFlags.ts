@@ -1,5 +1,6 @@
 /**
- * Reads `--etcd-flags`, which users paste from a manifest, a unit file or a script.
+ * Reads `--etcd-flags`, which users paste from a manifest, a unit file, a script or an environment
+ * file.
  *
  * Invariant: no flag that names a real member, its files or its addresses reaches a test member, or
  * a stored command line. Errors and notes name only flags, since a value may be secret.
@@ -9,6 +10,7 @@ import { parseDocument } from 'yaml';
 
 import { listed } from '../base/helpers/words';
 import { readText } from '../base/runtime/textFile';
+import { flagOfVariable, hasVariables, variableIn, withPlainVariables } from './etcdVariables';
 import { printWarning } from './output';
 
 const CONFIG_BYTES_MAX = 65_536;
@@ -17,7 +19,7 @@ const CONFIG_BYTES_MAX = 65_536;
 const reservedFlags = [
   /^--?(?:name|force-new-cluster|log-outputs?|initial-cluster.*|discovery.*)(?:=|$)/,
   /^--?[\w-]+-(?:dir|urls|file|tls|cert-auth|transport-security)(?:=|$)/,
-  /^--?[\w-]*log-rotation/,
+  /^--?(?:[\w-]*log-rotation|socket-reuse-)/,
 ];
 
 /** Keys of etcd's sample configuration, which it ignores in a file but rejects as flags. */
@@ -25,6 +27,9 @@ const OBSOLETE_KEY = /^(?:enable-v2|proxy.*|debug|log-package-levels)$/;
 /** A file gives a duration in nanoseconds, except for the two settings of Raft's clock. */
 const DURATION_KEY =
   /^(?!heartbeat-interval|election-timeout).*-(?:time|interval|timeout|duration)$/;
+const CONFIG_FLAG = /^--?config-file=./;
+/** Unit files pass such variables to etcd as further flags. */
+const FLAG_LIST = /^(?:ETCD_(?:EXTRA_)?(?:OPTS|ARGS|FLAGS)|DAEMON_ARGS)$/;
 /** What may precede the flags: the program, or the field that holds the command line. */
 const PROGRAM = /^(?:command:|args:|exec|(?:ExecStart=)?(?:\S*\/)?etcd)$/;
 
@@ -37,27 +42,55 @@ function wordsOf(text: string): readonly string[] {
     .filter((word) => word !== '' && word !== '-');
 }
 
-/** Returns each flag as `--flag` or `--flag=value`, also if its value was the next word. */
-function flagsIn(text: string): readonly string[] {
+interface Settings {
+  /** Each has the form `--flag` or `--flag=value`. */
+  readonly flags: readonly string[];
+  /** The names of the variables and settings that stand for no known flag. */
+  readonly ignored: readonly string[];
+}
+
+/** Reads flags and variables. The value of a flag may be the next word. */
+function settingsInText(text: string): Settings {
   const flags: string[] = [];
-  for (const word of wordsOf(text)) {
+  const inherited: Settings[] = [];
+  for (const word of wordsOf(withPlainVariables(text))) {
     const last = flags.at(-1);
+    const needsValue = last?.includes('=') === false && !/^ETCD(?:CTL)?_\w+=/.test(word);
+    const variable = variableIn(word);
     if (/^--?[a-z]/i.test(word)) flags.push(word);
-    else if (last?.includes('=') === false) flags[flags.length - 1] = `${last}=${word}`;
+    else if (needsValue && !word.startsWith('ExecStart=')) flags.push(`${flags.pop()}=${word}`);
+    else if (variable !== undefined) inherited.push(settingsOfVariable(...variable));
     else if (last !== undefined || !PROGRAM.test(word)) {
       const place = last === undefined ? 'first word' : `word after ${nameOf(last)}`;
-      throw new InvalidArgumentError(`The ${place} is not --flag or --flag=value.`);
+      throw new InvalidArgumentError(
+        `The ${place} is not --flag, --flag=value or ETCD_NAME=value.`,
+      );
     }
   }
-  return flags;
+  return merged([...inherited, { flags, ignored: [] }]);
+}
+
+function settingsOfVariable(name: string, value?: string): Settings {
+  // As in etcd, an empty variable has no effect.
+  if (value === '') return merged([]);
+  if (FLAG_LIST.test(name)) return settingsInText(value!);
+  const flag = flagOfVariable(name);
+  return flag ? { flags: [`${flag}=${value}`], ignored: [] } : { flags: [], ignored: [name] };
+}
+
+function merged(parts: readonly Settings[]): Settings {
+  return {
+    flags: parts.flatMap(({ flags }) => flags),
+    ignored: parts.flatMap(({ ignored }) => ignored),
+  };
 }
 
 function nameOf(flag: string): string {
   return flag.split('=')[0]!;
 }
 
-function settingsIn(file: string): object {
-  const document = parseDocument(readText(file, CONFIG_BYTES_MAX), {
+function yamlMapIn(text: string): object {
+  const document = parseDocument(text, {
     intAsBigInt: true,
     uniqueKeys: false,
   });
@@ -65,19 +98,43 @@ function settingsIn(file: string): object {
   // The parser's own message would quote the line.
   if (error) throw new Error(`line ${error.linePos?.[0].line} is not valid YAML`);
   const settings: unknown = document.toJS();
-  if (settings?.constructor === Object) return settings;
+  if (isMap(settings)) return settings;
   throw new Error('it is not a YAML map of settings');
 }
 
-function flagsInConfig(file: string): readonly string[] {
+const isMap = (value: unknown): value is object => value?.constructor === Object;
+
+function settingsOfEntry([key, value]: [string, unknown]): Settings {
+  if (value === null || value === '' || OBSOLETE_KEY.test(key)) return merged([]);
+  const isGates = key === 'feature-gates' && isMap(value);
+  const items: unknown[] = isGates
+    ? Object.entries(value).map((gate) => gate.join('='))
+    : [value].flat();
+  // etcd nests only the settings of TLS, sockets and discovery, which concern the real addresses.
+  if (items.some(isMap)) return { flags: [], ignored: [key] };
+  // A program that writes its YAML by way of JSON may spell a large number as 5e+09.
+  const isWhole = typeof value === 'bigint' || Number.isInteger(value);
+  const unit = isWhole && DURATION_KEY.test(key) ? 'ns' : '';
+  return { flags: [`--${key}=${items.map(String).join()}${unit}`], ignored: [] };
+}
+
+/** Reads etcd's configuration, an environment file, or the `etcd-arg` list of k3s and RKE2. */
+function settingsInFile(file: string): Settings {
   try {
-    return Object.entries(settingsIn(file)).flatMap(([key, value]: [string, unknown]) => {
-      if (value === null || value === '' || OBSOLETE_KEY.test(key)) return [];
-      const unit = typeof value === 'bigint' && DURATION_KEY.test(key) ? 'ns' : '';
-      return `--${key}=${[value].flat().map(String).join()}${unit}`;
-    });
+    const text = readText(file, CONFIG_BYTES_MAX);
+    if (hasVariables(text)) {
+      const settings = settingsInText(text);
+      if (!settings.flags.some((flag) => CONFIG_FLAG.test(flag))) return settings;
+      throw new Error('it names another configuration file, which replaces it; pass that one');
+    }
+    const entries: [string, unknown][] = Object.entries(yamlMapIn(text));
+    const lists = entries.filter(([key]) => /^etcd-arg\+?$/.test(key));
+    if (lists.length === 0) return merged(entries.map(settingsOfEntry));
+    const items = lists.flatMap(([, list]) => list ?? []).map(String);
+    return { flags: items.map((item) => item.replace(/^-*/, '--')), ignored: [] };
   } catch (error) {
-    throw new InvalidArgumentError(`--config-file ${file}: ${(error as Error).message}.`);
+    const reason = (error as Error).message.replace(/\.$/, '');
+    throw new InvalidArgumentError(`--config-file ${file}: ${reason}.`);
   }
 }
 
@@ -86,9 +143,11 @@ export function readEtcdFlags(
   text: string,
   isUnwanted: (flag: string) => boolean = () => false,
 ): readonly string[] {
-  const typed = flagsIn(text);
-  const config = typed.findLast((flag) => /^--?config-file=./.test(flag));
-  const all = config ? flagsInConfig(config.slice(config.indexOf('=') + 1)) : typed;
+  const typed = settingsInText(text);
+  const config = typed.flags.findLast((flag) => CONFIG_FLAG.test(flag));
+  const { flags: all, ignored } = config
+    ? settingsInFile(config.slice(config.indexOf('=') + 1))
+    : typed;
   const dropped = all.filter(
     (flag) => reservedFlags.some((pattern) => pattern.test(flag)) || isUnwanted(flag),
   );
@@ -100,7 +159,8 @@ export function readEtcdFlags(
     dropped.length > 0 &&
       `Dropped ${listed(dropped.map(nameOf))}: test members get their own names, files, ` +
         'addresses and TLS.',
-    config && typed.length > 1 && 'As in etcd, --config-file replaces all other flags.',
+    ignored.length > 0 && `Ignored ${listed(ignored)}: only the tuning of etcd is read.`,
+    config && typed.flags.length > 1 && 'As in etcd, --config-file replaces all other flags.',
   ].filter(Boolean);
   if (notes.length > 0) printWarning(`note: --etcd-flags: ${notes.join(' ')}`);
   return kept;
