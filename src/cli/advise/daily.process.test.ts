@@ -51,6 +51,10 @@ it('`advise` sets its exit code and calls the webhook, even if the cluster is do
     expect(metricsFile()).toContain('rule="known-defects",level="warning",known="true"} 1');
     expect(await advise('--history', 'known.yaml')).toBe(64);
 
+    const env = { ...process.env, ETCDCTL_ENDPOINTS: address };
+    const inherited = execFile(process.execPath, [PROGRAM, 'advise', '--seconds', '1'], { env });
+    expect((await once(inherited, 'close'))[0]).toBe(0);
+
     status = 503;
     expect(await advise()).toBe(64);
     expect(messages.at(-1)).toContain('prod (endpoints): unreachable: no metrics');

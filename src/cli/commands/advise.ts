@@ -120,7 +120,7 @@ type AdviseOptions = OptionsOf<typeof flags>;
 
 export function adviseCommand(): Command {
   return newCommand('advise', flags, helpSections, optionGroups)
-    .argument('[endpoints]', 'the same as --endpoints')
+    .argument('[endpoints]', 'the same as --endpoints (default: $ETCDCTL_ENDPOINTS)')
     .allowExcessArguments()
     .action(run);
 }
@@ -132,10 +132,11 @@ function targetOf(command: Command): string {
     return `endpoints:${endpointsIn(text).join(',')}`;
   });
   if (target !== undefined) return target;
-  throw new Mistake(
-    message,
-    adding('--endpoints', process.env['ETCDCTL_ENDPOINTS'] || LOCAL_ENDPOINT),
-  );
+  // This command only reads, so an exported variable may choose its cluster.
+  const inherited = process.env['ETCDCTL_ENDPOINTS'];
+  if (!inherited) throw new Mistake(message, adding('--endpoints', LOCAL_ENDPOINT));
+  const urls = orUsageError('ETCDCTL_ENDPOINTS', () => endpointsIn(inherited));
+  return `endpoints:${urls.join(',')}`;
 }
 
 /** Returns the flags with which etcdctl gets the same access. It asks for the password itself. */

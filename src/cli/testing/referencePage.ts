@@ -25,8 +25,9 @@ const exitCodeMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
 
 /** The variables that the commands read, separated by spaces, and their effects. */
 const environmentVariables: Readonly<Record<string, string>> = {
-  ETCDCTL_PASSWORD: 'Default of `--password`. No other etcdctl variable sets a flag.',
-  ETCDCTL_ENDPOINTS: 'Never selects a target; it only appears in hints.',
+  'ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY ETCDCTL_USER ETCDCTL_PASSWORD':
+    'Defaults of the flags of those names, [for a live cluster](../operate/live-cluster.md).',
+  ETCDCTL_ENDPOINTS: 'Default of the endpoints of `advise`. No other command takes its cluster.',
   WEBHOOK: 'Default of `--webhook`, for `nightly` only.',
   CRUCIBLE_REDIS: 'Default of `--redis`.',
   CRUCIBLE_LOG_MIB: 'Size limit for the log of each process that a run starts. Default 32.',

@@ -12,6 +12,7 @@ import {
 import { readClientTls } from '../../../chaos/cluster/targets/clusterFile/clientTls';
 import { requireMemberProcesses } from '../platform';
 import { UsageError, orUsageError } from '../../base/runtime/command/usageError';
+import { accessFromVariables, variableOf } from './etcdctlVariables';
 import { canonicalTarget, endpointsIn } from './targetSpelling';
 import type { Flags, OptionsOf } from '../flags';
 
@@ -29,7 +30,10 @@ export type AccessOptions = OptionsOf<typeof accessFlags>;
 
 /** Adds TLS files and credentials to the target. @throws UsageError if they do not apply. */
 export function withAccess(target: TargetChoice, options: AccessOptions): TargetChoice {
-  const { cacert, cert, key, serverName, user, password } = options;
+  // A cluster file describes its own access.
+  const isNamed = target.kind === 'endpoints' && target.control === undefined;
+  const inherited = isNamed ? accessFromVariables(target.urls, options) : {};
+  const { cacert, cert, key, serverName, user, password } = { ...options, ...inherited };
   // A password alone is ignored, because it may come from ETCDCTL_PASSWORD.
   if ([cacert, cert, key, serverName, user].every((value) => value === undefined)) return target;
   if (target.kind !== 'endpoints' && (target.kind !== 'cluster' || user !== undefined)) {
@@ -42,12 +46,12 @@ export function withAccess(target: TargetChoice, options: AccessOptions): Target
   if ((cert === undefined) !== (key === undefined)) {
     throw new UsageError('--cert and --key must be used together');
   }
-  const fileOf = (flag: string, path: string): Buffer =>
-    orUsageError(flag, () => readFileSync(path));
+  const fileOf = (name: string, path: string): Buffer =>
+    orUsageError(name in inherited ? variableOf(name) : `--${name}`, () => readFileSync(path));
   const tls = {
-    ...(cacert === undefined ? {} : { rootCerts: fileOf('--cacert', cacert) }),
-    ...(cert === undefined ? {} : { certChain: fileOf('--cert', cert) }),
-    ...(key === undefined ? {} : { privateKey: fileOf('--key', key) }),
+    ...(cacert === undefined ? {} : { rootCerts: fileOf('cacert', cacert) }),
+    ...(cert === undefined ? {} : { certChain: fileOf('cert', cert) }),
+    ...(key === undefined ? {} : { privateKey: fileOf('key', key) }),
     ...(serverName === undefined ? {} : { serverName }),
   };
   if (target.kind === 'cluster') return { ...target, clientTls: tls };
