@@ -19,13 +19,14 @@ import {
 import { quotaLevelOf } from '../../etcd/advice/databaseRules';
 import type { KeyValue } from '../../api';
 import { MIB } from '../../base/helpers/sizes';
-import { FROM_KEY, toWire, type EtcdClient } from '../../etcd/client';
+import { FROM_KEY, prefixEnd, toWire, type EtcdClient } from '../../etcd/client';
 import { expectedMsOf, ReadError, ThrottledReader } from './throttledReader';
 import { RECENT_REVISIONS_MAX } from './searchGate';
 
 /** The windows grow in steps, because each revision in them may hold megabytes. */
 const recentWindows = [4, 16, RECENT_REVISIONS_MAX];
 const WATCH_TIMEOUT_MS = 15_000;
+const PREFIX_COUNT_LIMIT_MS = 30_000;
 /** The first page makes a member count all its keys. In 1% of a second it counts this many. */
 const KEYS_COUNTED_PER_SECOND = 13_000;
 const KEYS_ALWAYS_COUNTED = 200_000;
@@ -91,7 +92,10 @@ export class KeySearch {
       if (this.keyCount !== undefined) await this.reader.calibrate();
       if (this.hasQuestion()) await this.readRecentRevisions();
       if (await this.scan()) return this.result(true);
-      return { ...this.result(false), fullScanSeconds: this.fullScanSeconds() };
+      const result = { ...this.result(false), fullScanSeconds: this.fullScanSeconds() };
+      if (!this.isNearQuota) return result;
+      const largestPrefix = await this.countLargestPrefix(result.facts);
+      return { ...result, facts: { ...result.facts, largestPrefix } };
     } catch (error) {
       if (!(error instanceof ReadError)) throw error;
       return { ...this.result(false), error: `cannot list keys: ${error.message}` };
@@ -101,6 +105,19 @@ export class KeySearch {
   private result(isComplete: boolean): SearchResult {
     const { sample, total } = this;
     return { facts: sample.facts(isComplete), writes: sample.summary(), total };
+  }
+
+  /** A full database is too large to scan, so a count shows whether a prefix holds most of it. */
+  private async countLargestPrefix(facts: KeyFacts): Promise<string | undefined> {
+    const { liveBytes = Infinity } = this.options.retentionsOf(facts)[0]!;
+    const endMs = performance.now() + PREFIX_COUNT_LIMIT_MS;
+    for (const prefix of this.sample.prefixes.large()) {
+      if (!(await this.reader.turn(endMs))) break;
+      const range = { end: prefixEnd(prefix), limit: 1, countOnly: true };
+      const { count } = await this.reader.read(rangeOf(Buffer.from(prefix), range));
+      if (2 * Number(count) * facts.recentBytes > liveBytes) return prefix;
+    }
+    return undefined;
   }
 
   private hasQuestion(): boolean {

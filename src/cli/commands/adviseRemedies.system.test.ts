@@ -88,6 +88,18 @@ describeWithEtcd('the remedies of advise', () => {
     expect((await store.advise()).advice).toEqual([]);
   });
 
+  it('name the prefix of the live keys that fill the quota, and include no compaction', async () => {
+    await using store = await start(1, `--quota-backend-bytes=${8 * 2 ** 20}`);
+    const put = (i: number) =>
+      store.client.put({ key: `/app/files/${i}`, value: 'x'.repeat(50_000) });
+    for (let i = 0; (await put(i)).type === 'ok'; i++);
+    const { signal } = new AbortController();
+    const options = { seconds: 1, secondsMax: 600, memoryLimitBytes: 2 ** 33, signal };
+    const { advice } = await observe({ ...options, urls: store.urls });
+    expect(advice[0]!.what).toContain('live keys under "/app/files/"');
+    expect(JSON.stringify(advice)).not.toContain('compact');
+  });
+
   it('clear a NOSPACE alarm in a cluster whose first endpoint is a learner', async () => {
     await using store = await start(3, `--quota-backend-bytes=${8 * 2 ** 20}`);
     const { cluster, client, urls, shell } = store;

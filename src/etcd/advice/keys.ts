@@ -28,7 +28,7 @@ export interface KeyFacts {
   readonly isComplete: boolean;
   /** The rewritten keys, by total bytes written in descending order. */
   readonly rewritten: readonly RewrittenKey[];
-  /** The prefix of most of the bytes that were read, if they have one. */
+  /** The prefix of most of the live data, if there is one and it is known. */
   readonly largestPrefix?: string | undefined;
 }
 
@@ -45,7 +45,7 @@ const isRewritten = (stored: StoredKey): boolean =>
 export class KeySample {
   private readonly sample = new WriteSample();
   private readonly rewritten = new Map<string, RewrittenKey>();
-  private readonly prefixes = new PrefixSizes();
+  readonly prefixes = new PrefixSizes();
   private readonly all = { keys: 0, bytes: 0 };
   private readonly typical = { keys: 0, bytes: 0 };
   private readonly recentSizes: number[] = [];
@@ -85,7 +85,7 @@ export class KeySample {
       typicalBytes: typical.bytes / Math.max(1, typical.keys),
       recentBytes: recentSizes.reduce((sum, size) => sum + size / recentSizes.length, 0),
       rewritten: this.sortedRewritten(),
-      largestPrefix: this.prefixes.largest(),
+      largestPrefix: isComplete ? this.prefixes.large()[0] : undefined,
     };
   }
 

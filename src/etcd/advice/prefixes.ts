@@ -23,9 +23,9 @@ export class PrefixSizes {
     }
   }
 
-  /** Returns the longest prefix that has over half of the bytes, if there is one. */
-  largest(): string | undefined {
+  /** Returns the prefixes that have over half of the bytes, the longest first. */
+  large(): readonly string[] {
     const large = [...this.sizes].filter(([, bytes]) => 2 * bytes > this.bytes);
-    return large.map(([prefix]) => prefix).sort((a, b) => b.length - a.length)[0];
+    return large.map(([prefix]) => prefix).sort((a, b) => b.length - a.length);
   }
 }

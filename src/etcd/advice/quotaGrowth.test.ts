@@ -106,5 +106,5 @@ it.each([
 ])('most of %j is under %p', (keys, prefix) => {
   const sizes = new PrefixSizes();
   for (const key of keys) sizes.add(key, 1);
-  expect(sizes.largest()).toBe(prefix);
+  expect(sizes.large()[0]).toBe(prefix);
 });

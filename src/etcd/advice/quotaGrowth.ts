@@ -68,7 +68,7 @@ function growthBetween(
   if (forecast === undefined || forecast.fullSeconds > DAY_SECONDS) return undefined;
   const areMostWritesNew = 2 * (ofKeys?.bytesPerSecond ?? 0) > observed.bytes / observed.seconds;
   const isLive = forecast === ofKeys || areMostWritesNew;
-  const liveKeys = isLive ? { prefix: observed.newKeys.prefixes.largest() } : undefined;
+  const liveKeys = isLive ? { prefix: observed.newKeys.prefixes.large()[0] } : undefined;
   return { forecast, isSustained: false, liveKeys };
 }
 

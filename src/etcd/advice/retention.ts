@@ -85,12 +85,12 @@ function liveKeysOf(scrape: Scrape, keys: KeyFacts, liveBytes = 0): LiveKeys | u
   const isCompacted = metric('etcd_debugging_mvcc_compact_revision') > 0;
   const writes = Math.max(revisionsKept(scrape), isCompacted ? 0 : metric('etcd_mvcc_put_total'));
   const hasLittleHistory = writes <= 1.2 * keyCount && keys.rewritten.length === 0;
+  // If every put has created a key that still exists, no key needs to be read.
   const isLive =
+    (keyCount > 0 && keyCount === metric('etcd_mvcc_put_total')) ||
     (keys.isComplete && liveShare >= LIVE_SHARE_MIN) ||
     (hasLittleHistory && liveShare >= PAGE_FILL_MIN);
-  if (!isLive) return undefined;
-  // The first keys of an unfinished scan may not be the ones that fill the database.
-  return { prefix: 2 * keys.bytesRead >= liveBytes ? keys.largestPrefix : undefined };
+  return isLive ? { prefix: keys.largestPrefix } : undefined;
 }
 
 export function retentionOf(scrape: Scrape, memory: MemoryEstimate, keys: KeyFacts): Retention {
