@@ -134,7 +134,7 @@ export async function observe(options: ObserveOptions): Promise<StoreAdvice> {
   };
 }
 
-/** A member's advice needs both samples of its metrics. A member that is down has its own advice. */
+/** A member's advice needs both samples. A member that is down has its own advice. */
 function gapsOf({ missing, rejection }: ClusterStatus, { before, after }: Samples): string[] {
   const errors = new Map([...before.errors, ...after.errors]);
   for (const { url } of missing) errors.delete(url);

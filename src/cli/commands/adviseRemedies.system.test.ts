@@ -88,7 +88,7 @@ describeWithEtcd('the remedies of advise', () => {
     expect((await store.advise()).advice).toEqual([]);
   });
 
-  it('name the prefix of the live keys that fill the quota, and include no compaction', async () => {
+  it('name the prefix of live keys that fill the quota, and no compaction', async () => {
     await using store = await start(1, `--quota-backend-bytes=${8 * 2 ** 20}`);
     const put = (i: number) =>
       store.client.put({ key: `/app/files/${i}`, value: 'x'.repeat(50_000) });

@@ -1,4 +1,4 @@
-/** Cluster-wide advice: raised alarms, split, diverged or unreachable members and a missing leader. */
+/** Cluster-wide advice: alarms, split, diverged or unreachable members, and a missing leader. */
 import { divergenceAdvice } from './divergenceRules';
 import {
   atVoter,

@@ -95,8 +95,8 @@ function absenceOf(source: string, [newest]: readonly FolderFile[]): string {
 
 export function deniedText(path: string): string {
   return (
-    `this user may not read ${path}. etcdctl makes a snapshot readable only by its owner, so have ` +
-    'the backup job hand it over, as with chown'
+    `this user may not read ${path}. etcdctl makes a snapshot readable only by its owner, so ` +
+    'have the backup job hand it over, as with chown'
   );
 }
 
