@@ -29,8 +29,7 @@ const helpSections = [
   paragraph(
     'A snapshot (from "etcdctl snapshot save") is restored into three members. Without --to, a ' +
       'recovery drill times a failover, a catch-up, a replacement, a defragmentation and a ' +
-      'restart, and then compares all data. With --observe, it also compares the backup with the ' +
-      'live cluster.',
+      'restart, and then compares all data.',
   ),
   paragraph(
     'With --to, the restored members are upgraded ' +
@@ -40,9 +39,8 @@ const helpSections = [
       'store or old members; you get a warning if those could make the real upgrade fail.',
   ),
   paragraph(
-    'Data directories include all of that. They are copied and never changed. The copies run in ' +
-      'an isolated network (Linux) and cannot reach the real cluster. A member without data ' +
-      'starts empty.',
+    'Data directories include all of that, and are never changed. Their copies run in an ' +
+      'isolated network (Linux). A member without data starts empty.',
   ),
   examples(
     ['A recovery drill', 'crucible rehearse backup.db.gz --time-limit restore=5m'],

@@ -61,7 +61,7 @@ export const drillSettingFlags = {
 export const drillFlags = {
   ...drillSettingFlags,
   '--observe <endpoints>': {
-    help: 'compare the backup with this live cluster, which is only read',
+    help: 'a live cluster to compare the backup with',
     parse: endpointsFlag['--endpoints <urls>'].parse,
   },
   ...accessFlags,
