@@ -23,6 +23,7 @@ const samples: Readonly<Record<string, string>> = {
   '--env': 'PATH',
   '--memory-limit': '1GiB',
   '--members': '5',
+  '--observe': 'a:2379,b:2379',
   '--user': 'root:PASSWORD',
 };
 
