@@ -82,7 +82,21 @@ it.each<[string, RequestListener]>([
   ['socket hang up', ({ socket }) => void socket.end()],
 ])('a failed post says "%s", without the secret path', async (reason, listener) => {
   const chat = await listen(createServer(listener));
-  await expect(postToWebhook(`http://${chat}/hooks/SECRET`, 'hi', {})).rejects.toMatchObject({
-    message: `cannot post to ${chat}: ${reason}`,
-  });
+  const limits = { attemptsMax: 1, secondsMax: 60 };
+  const post = postToWebhook(`http://${chat}/hooks/SECRET`, 'hi', {}, limits);
+  await expect(post).rejects.toMatchObject({ message: `cannot post to ${chat}: ${reason}` });
 });
+
+it('a message arrives once after a dropped connection, a rate limit and an outage', async () => {
+  const failures: RequestListener[] = [
+    ({ socket }) => void socket.end(),
+    (_, response) => response.writeHead(429, { 'retry-after': '1' }).end(),
+    (_, response) => response.writeHead(503, { 'retry-after': '1' }).end(),
+  ];
+  const bodies: string[] = [];
+  const accept: RequestListener = (request, response) =>
+    void text(request).then((body) => response.end(String(bodies.push(body))));
+  const chat = await listen(createServer((...call) => (failures.shift() ?? accept)(...call)));
+  await postToWebhook(`http://${chat}/hooks/SECRET`, 'hi', {});
+  expect(bodies).toEqual(['{"text":"hi"}']);
+}, 60_000);

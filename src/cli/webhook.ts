@@ -1,6 +1,8 @@
 /**
  * Posts a message to a chat webhook, through `HTTPS_PROXY` if that applies. `fetch` ignores proxy
  * variables. The path of a webhook URL is a secret, so no error message contains it.
+ *
+ * A post whose response is lost is repeated too, since two messages are better than none.
  */
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http';
@@ -8,6 +10,8 @@ import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { connect as tlsConnect } from 'node:tls';
+
+import { RejectedPost, withRetries, type RetryLimits } from './webhookRetries';
 
 const LIMIT_MS = 10_000;
 const REASON_LENGTH_MAX = 200;
@@ -51,7 +55,7 @@ async function tunnel(proxy: URL, url: URL, signal: AbortSignal): Promise<Reques
   const [response, socket] = (await once(request, 'connect')) as [IncomingMessage, Socket];
   if (response.statusCode !== 200) {
     socket.destroy();
-    throw new Error(`the proxy responded with HTTP status ${response.statusCode}`);
+    throw new RejectedPost(`the proxy responded with HTTP status ${response.statusCode}`, response);
   }
   const host = hostOf(url);
   const identity = isIP(host) === 0 ? { host, servername: host } : { host };
@@ -80,20 +84,13 @@ async function send(url: URL, body: string, options: RequestOptions): Promise<vo
     // Following a redirect could leak the message, or the secret URL, to another host.
     const isRedirect = statusCode >= 300 && statusCode < 400;
     const reason = isRedirect ? ': redirects are not followed' : await reasonIn(response, url);
-    throw new Error(`HTTP status ${statusCode}${reason}`);
+    throw new RejectedPost(`HTTP status ${statusCode}${reason}`, response);
   } finally {
     request.on('error', () => undefined).destroy();
   }
 }
 
-/** @throws Error that names the host, the proxy if there is one, and the cause. */
-export async function postToWebhook(
-  webhook: string,
-  text: string,
-  environment: NodeJS.ProcessEnv = process.env,
-): Promise<void> {
-  const url = httpUrl(webhook, 'the URL');
-  const proxy = proxyFor(url, environment);
+async function postOnce(url: URL, proxy: URL | undefined, text: string): Promise<void> {
   const signal = AbortSignal.timeout(LIMIT_MS);
   try {
     const route = proxy === undefined ? { agent: false } : await tunnel(proxy, url, signal);
@@ -105,4 +102,16 @@ export async function postToWebhook(
     const via = proxy === undefined ? '' : ` through the proxy ${proxy.host}`;
     throw new Error(`cannot post to ${url.host}${via}: ${reason}`, { cause: error });
   }
+}
+
+/** @throws Error that names the host, the proxy if there is one, and the cause. */
+export async function postToWebhook(
+  webhook: string,
+  text: string,
+  environment: NodeJS.ProcessEnv = process.env,
+  limits?: RetryLimits,
+): Promise<void> {
+  const url = httpUrl(webhook, 'the URL');
+  const proxy = proxyFor(url, environment);
+  await withRetries(() => postOnce(url, proxy, text), limits);
 }
