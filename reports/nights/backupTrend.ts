@@ -1,12 +1,12 @@
 /** The checks that a night adds to its drill: would this backup save the operator? */
 import { defineCheck, findingOf, type Check } from '../../models/check';
-import { bytesText, countText } from '../../src/etcd/advice/text';
+import { bytesText, countText, durationText } from '../../src/etcd/advice/text';
 import { firstResult, sum } from '../../src/base/helpers/lists';
 import { listed } from '../../src/base/helpers/words';
 import { failed, passed, type CheckResult } from '../result/checkResults';
 import { ageProblemOf, quotaProblemOf } from '../result/drills';
 import { overallVerdict } from '../result/runReport';
-import { groupByNight, type Night } from './nights';
+import { groupByNight, type Night } from './grouping';
 import type { StoredRun } from '../result/storedRuns';
 
 const isRecent = defineCheck({
@@ -45,7 +45,15 @@ const keepsKeys = defineCheck({
 const OBJECTS_MIN = 10;
 const DAY_MS = 86_400_000;
 const FORECAST_NIGHTS_MAX = 14;
+const FORECAST_DAYS_MIN = 0.25;
 const FORECAST_YEARS_MAX = 10;
+
+interface QuotaForecast {
+  readonly bytesPerDay: number;
+  readonly quotaBytes: number;
+  /** The time until the database reaches its quota. */
+  readonly days: number;
+}
 
 /** Returns the drills of one cluster that have restored their backup, oldest first. */
 function drillsOf(nights: readonly Night[], label: string): readonly StoredRun[] {
@@ -61,7 +69,7 @@ export function withTrendChecks(
   const checked = new Map<StoredRun, StoredRun>();
   for (const run of nights.flatMap((night) => night.runs.filter(({ drill }) => drill))) {
     const earlier = [...checked.values()].filter(({ label }) => label === run.label);
-    const checks = [ownChecks(run), advanceCheck(run, earlier), keyCheck(run, earlier)].flat();
+    const checks = [ownChecks, advanceCheck, keyCheck].flatMap((check) => check(run, earlier));
     checked.set(run, mark({ ...run, properties: [...run.properties, ...checks] }));
   }
   return runs.map((run) => checked.get(run) ?? mark(run));
@@ -75,16 +83,32 @@ function dayOf({ startedAt }: StoredRun): string {
   return startedAt.slice(0, 10);
 }
 
-function ownChecks({ drill, backup }: StoredRun): readonly CheckResult[] {
+function ownChecks(run: StoredRun, earlier: readonly StoredRun[]): readonly CheckResult[] {
+  const { drill, backup } = run;
   const isFull = drill!.databaseBytes >= (drill!.quotaBytes ?? Infinity);
+  const quotaProblem = quotaProblemOf(drill!, 'limit') ?? growthProblemOf([...earlier, run]);
   return [
     ...(backup ? [decided(isRecent, ageProblemOf(backup))] : []),
-    ...(isFull ? [] : [decided(hasHeadroom, quotaProblemOf(drill!, 'limit'))]),
+    ...(isFull ? [] : [decided(hasHeadroom, quotaProblem)]),
   ];
 }
 
+/** A quota that fills before the next night would otherwise be reported after the outage. */
+function growthProblemOf(drills: readonly StoredRun[]): string | undefined {
+  // A burst of the last day hardly moves the line through two weeks.
+  const forecasts = [drills, drills.slice(-2)].flatMap((some) => forecastOf(some) ?? []);
+  const forecast = forecasts.find(({ days }) => days <= 1);
+  if (forecast === undefined) return undefined;
+  const { bytesPerDay, quotaBytes, days } = forecast;
+  return (
+    `it grows by ${bytesText(bytesPerDay)} a day, and at that rate reaches its quota of ` +
+    `${bytesText(quotaBytes)} in ${durationText((days * DAY_MS) / 1_000)}; ` +
+    '"crucible advise" on the live cluster shows what fills it'
+  );
+}
+
 function advanceCheck(
-  { drill, backup }: StoredRun,
+  { drill, backup, startedAt }: StoredRun,
   earlier: readonly StoredRun[],
 ): readonly CheckResult[] {
   const last = earlier.at(-1);
@@ -96,6 +120,8 @@ function advanceCheck(
   const observed =
     `it is ${countText(now)}, and was ${countText(before)} on ${dayOf(first)}; ` +
     'check the job that takes the backups';
+  // After the clock was set back, the last drill may have been a minute ago.
+  if (now === before && startedAt < last.startedAt) return [];
   return [decided(advances, now <= before && observed)];
 }
 
@@ -137,30 +163,45 @@ function lossSince(old: StoredRun, run: StoredRun): string | undefined {
 /** Says for each growing backup of the last night when its database will reach the quota. */
 export function quotaForecasts(nights: readonly Night[]): readonly string[] {
   return (nights.at(-1)?.runs ?? []).flatMap(({ drill, label, startedAt }) => {
-    if (drill?.quotaBytes === undefined || drill.databaseBytes >= drill.quotaBytes) return [];
-    const bytesPerDay = growthOf(drillsOf(nights, label).slice(-FORECAST_NIGHTS_MAX));
-    if (!(bytesPerDay > 0)) return [];
-    const days = (drill.quotaBytes - drill.databaseBytes) / bytesPerDay;
+    const forecast = drill && forecastOf(drillsOf(nights, label));
+    if (forecast === undefined) return [];
+    const { bytesPerDay, quotaBytes, days } = forecast;
     const when =
       days > 365 * FORECAST_YEARS_MAX
         ? `in over ${FORECAST_YEARS_MAX} years`
         : `on ${new Date(Date.parse(startedAt) + days * DAY_MS).toISOString().slice(0, 10)}`;
     return (
       `The database of ${label} grows by ${bytesText(bytesPerDay)} a day, ` +
-      `and at that rate reaches its quota of ${bytesText(drill.quotaBytes)} ${when}`
+      `and at that rate reaches its quota of ${bytesText(quotaBytes)} ${when}`
     );
   });
 }
 
-/** Fits a line to the sizes since the last defragmentation. It is NaN for a single size. */
+/** Returns undefined unless the last of these databases is below its quota, and growing. */
+function forecastOf(drills: readonly StoredRun[]): QuotaForecast | undefined {
+  const { databaseBytes, quotaBytes } = drills.at(-1)!.drill!;
+  if (quotaBytes === undefined || databaseBytes >= quotaBytes) return undefined;
+  const bytesPerDay = growthOf(drills.slice(-FORECAST_NIGHTS_MAX));
+  if (!(bytesPerDay > 0)) return undefined;
+  return { bytesPerDay, quotaBytes, days: (quotaBytes - databaseBytes) / bytesPerDay };
+}
+
+/**
+ * Fits a line to the sizes since the last defragmentation, and since the clock was last set back.
+ * It is NaN for a single size.
+ */
 function growthOf(drills: readonly StoredRun[]): number {
   const all = drills.map(({ startedAt, drill }) => ({
     day: Date.parse(startedAt) / DAY_MS,
     bytes: drill!.databaseBytes,
   }));
   // Backups of different members differ slightly in size.
-  const start = all.findLastIndex(({ bytes }, i) => i === 0 || bytes < 0.9 * all[i - 1]!.bytes);
+  const start = all.findLastIndex(
+    ({ day, bytes }, i) => i === 0 || bytes < 0.9 * all[i - 1]!.bytes || day < all[i - 1]!.day,
+  );
   const points = all.slice(start);
+  // The difference between two runs in one night would be extrapolated to a whole day.
+  if (points.at(-1)!.day - points[0]!.day < FORECAST_DAYS_MIN) return NaN;
   const middle = sum(points.map(({ day }) => day)) / points.length;
   return (
     sum(points.map(({ day, bytes }) => (day - middle) * (bytes - points[0]!.bytes))) /

@@ -37,6 +37,11 @@ export function describeChange(stored: string): string {
   return changes.join(', ') || 'only the order of the flags';
 }
 
+/** Whether `nightly` has stored this run for the steps that it could not complete. */
+export function isGap({ invocation }: StoredRun): boolean {
+  return invocation?.name === 'nightly';
+}
+
 /** Whether both check one cluster's own data, or the same tests against one accepted build. */
 export function isSameJob(a: StoredRun, b: StoredRun): boolean {
   return jobOf(a) !== undefined && jobOf(a) === jobOf(b);
@@ -65,7 +70,7 @@ function hasSameBuild(a: StoredRun, b: StoredRun): boolean {
 /** A rerun of the same build replaces nothing, or enough retries would hide any race. */
 export function replaces(later: StoredRun, earlier: StoredRun): boolean {
   // `nightly` stores its incomplete steps last, so a later run belongs to a new attempt.
-  if (earlier.invocation?.name === 'nightly') return true;
+  if (isGap(earlier)) return true;
   if (!isSameJob(later, earlier)) return false;
   if (isOfOwnData(later) || earlier.baseline === undefined) return true;
   // A run that ended before its comparison does not say which build it had.

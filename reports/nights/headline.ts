@@ -1,9 +1,9 @@
 /** What the nightly report says first: its headline, missing results, and changed versions. */
 import { counted, listed, shortened } from '../../src/base/helpers/words';
 import { placeOf, splitCheckName } from '../result/checkNames';
-import { stateOf } from '../result/runReport';
+import { hasNoVerdict, stateOf } from '../result/runReport';
 import { quotaForecasts } from './backupTrend';
-import { isSameJob } from './builds';
+import { isGap, isSameJob } from './builds';
 import { excuseOf, nightlyFindings } from './findings';
 import {
   countOf,
@@ -22,7 +22,7 @@ import { groupBy, sum } from '../../src/base/helpers/lists';
 export interface NightHeadline {
   /** The verdict, which gives the headline its colour. */
   readonly tone: 'fail' | 'unknown' | 'ok';
-  /** What became of the operator's own data, if the night has any, and then the findings. */
+  /** What did not run, what became of the operator's own data, and then the findings. */
   readonly sentence: string;
   /** Further facts to show below the headline, one sentence each. */
   readonly details: readonly string[];
@@ -54,8 +54,9 @@ function reasonLines({ nights }: Nights): readonly string[] {
 function missingResultLines({ nights, targets, isPartial }: Nights): readonly string[] {
   const last = nights.length - 1;
   const { missing = [], runs: lastRuns = [] } = nights.at(-1) ?? {};
+  const previous = nights.slice(0, last).findLastIndex(({ isAttempt }) => !isAttempt);
   const absentTargets = (isPartial ? [] : targets)
-    .filter((target) => nightStateOf(target, last) === undefined && wasConclusive(target, last - 1))
+    .filter((target) => nightStateOf(target, last) === undefined && wasConclusive(target, previous))
     // After an upgrade, the same job has another target.
     .filter(({ tracks }) => !tracks.some(({ run }) => lastRuns.some((one) => isSameJob(one, run))))
     .map(({ target }) => `${target} produced no result, unlike in the previous nightly run`);
@@ -66,9 +67,11 @@ function missingResultLines({ nights, targets, isPartial }: Nights): readonly st
         (part) => `${target.target}: all checks in ${part} were inconclusive`,
       ),
     );
-  const runs = missing.map(({ name, target }) =>
-    target === undefined ? `${name} produced no result` : `${target}: ${name} produced no result`,
-  );
+  // The headline begins with the steps that the night did not complete.
+  const runs = missing
+    .filter(({ target }) => !lastRuns.some((run) => isGap(run) && run.label === target))
+    .map(({ name, target }) => `${target === undefined ? '' : `${target}: `}${name}`)
+    .map((name) => `${name} produced no result`);
   return [...new Set([...absentTargets, ...runs, ...inconclusive])];
 }
 
@@ -98,9 +101,21 @@ export function nightVerdict(nightly: Nights, isOnlyNew: boolean): NightHeadline
   if (has('new') || has('broken')) return 'fail';
   // Stored plans fail again even in a night whose tests could not do their work.
   const hasWorked = nightly.targets.some((target) => wasConclusive(target, last));
-  return hasWorked && !has('unknown') && missingResultLines(nightly).length === 0
-    ? 'ok'
-    : 'unknown';
+  const isComplete = !incompletenessOf(nightly) && missingResultLines(nightly).length === 0;
+  return hasWorked && isComplete && !has('unknown') ? 'ok' : 'unknown';
+}
+
+/** Says that the last night lacks some or all of its results. Nothing else may come before that. */
+export function incompletenessOf({ nights }: Nights): string | undefined {
+  const { runs: all = [] } = nights.at(-1) ?? {};
+  // The other runs of the last night are the failures of an earlier attempt.
+  const runs = all.some(({ isTonight }) => isTonight) ? all.filter((run) => run.isTonight) : all;
+  const gap = runs.find(isGap);
+  const name = runs[0]?.target.clusterName;
+  const subject = `the night${name === undefined ? '' : ` of ${name}`}`;
+  if (runs.length > 0 && runs.every(({ properties }) => hasNoVerdict(properties)))
+    return `Did not run: ${subject} has no result.`;
+  return gap && `Did not finish: ${subject} could not complete ${gap.title}.`;
 }
 
 export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline {
@@ -128,24 +143,25 @@ export function nightHeadline(nightly: Nights, isOnlyNew = false): NightHeadline
     ...countLine(nightlyFindings(nightly, 'known').length, 'known failure'),
     ...quotaForecasts(nightly.nights),
   ];
+  const incompleteness = incompletenessOf(nightly);
   const headline = (sentence: string, ...details: readonly string[]): NightHeadline => ({
     tone: nightVerdict(nightly, isOnlyNew),
-    sentence: [...ownDataSentences(nightly), sentence].join(' '),
-    details,
+    sentence: [incompleteness, ...ownDataSentences(nightly), sentence].filter(Boolean).join(' '),
+    details: [...details, ...(nightly.remarks ?? [])],
   });
   const others = otherLines(inconclusive);
   if (newFindings.length > 0) {
     const sentence = `${counted(newFindings.length, 'new finding')} on ${targetsOf(newFindings)}.`;
     return headline(sentence, ...remaining, ...missingResultLines(nightly), ...others);
   }
+  if (incompleteness !== undefined)
+    return headline('', ...missingResultLines(nightly), ...remaining, ...otherLines(0));
   if (missing !== undefined)
-    return headline(`No new findings, but ${missing}.`, ...moreMissing, ...remaining, ...others);
+    return headline(`Inconclusive: ${missing}.`, ...moreMissing, ...remaining, ...others);
   if (nightVerdict(nightly, true) === 'unknown') {
     const checks = counted(inconclusive, 'check was', 'checks were');
     const sentence =
-      total('ok') === 0
-        ? 'No check passed in the latest nightly run.'
-        : `No ${ongoing.length > 0 ? 'new ' : ''}findings, but ${checks} inconclusive.`;
+      total('ok') === 0 ? 'No check passed in the latest nightly run.' : `${checks} inconclusive.`;
     return headline(sentence, ...remaining, ...otherLines(0));
   }
   if (ongoing.length > 0) {

@@ -9,9 +9,11 @@ import { MIB } from '../../src/base/helpers/sizes';
 import { failed, inconclusive, passed } from '../result/checkResults';
 import type { BackupFile, DrillFigures } from '../result/drills';
 import type { PropertyResult, RunReport } from '../result/runReport';
+import { labelled } from '../result/storedRuns';
 import { writeJson } from '../write/json';
 import { describeChange } from './builds';
-import { writeNights } from './writeNights';
+import { nightVerdict } from './headline';
+import { judgeNights, writeNights } from './writeNights';
 
 const check = { id: 'explore/cases', title: 'cases', evidence: {} };
 const pass = passed({ ...check, id: 'explore/other' }, {});
@@ -118,6 +120,9 @@ it.each<[string, string, RunReport[]]>([
   ],
   ['95% of the quota', 'ok', drillsOf({ mib: 950 })],
   ['96% of the quota', 'fail', drillsOf({ mib: 960 })],
+  ['growth that fills the quota in a day', 'fail', drillsOf({ mib: 300 }, { mib: 700 })],
+  ['growth that fills it in two days', 'ok', drillsOf({ mib: 400 }, { mib: 600 })],
+  ['a burst of growth', 'fail', drillsOf({}, {}, {}, {}, {}, { mib: 600 })],
   ['a step that did not run', 'unknown', [drillOf(1), gapAt(1.1)]],
   ['a rerun of that step', 'ok', [gapAt(1), drillOf(1.1)]],
   [
@@ -130,6 +135,22 @@ it.each<[string, string, RunReport[]]>([
   ],
 ])('a night with %s is %s', (_, verdict, runs) => {
   expect(lastNightOf(...runs).verdict).toBe(verdict);
+});
+
+it.each<[string, string, RunReport, RunReport]>([
+  ['a lucky rerun', 'fail', testOf(1, '--a', loss), testOf(1.25, '--a')],
+  ['a corrected rerun', 'ok', testOf(1, '--a', regression), testOf(1.25, '--b')],
+  ['a rerun of an inconclusive test', 'ok', testOf(1, '--a', pending), testOf(1.25, '--a')],
+  ['a second drill of one backup', 'ok', drillOf(1), drillOf(1.25, { revision: 1 })],
+  ['the same backup after a wrong clock', 'ok', drillOf(6), drillOf(1, { revision: 6 })],
+  ['a loss of keys after a wrong clock', 'fail', drillOf(6), drillOf(1, { revision: 7, keys: 9 })],
+])('a night that has just made %s is %s', (_, verdict, earlier, own) => {
+  const stored = { operations: 0, memoryMiB: 0 };
+  const runs = labelled([
+    { ...own, ...stored, path: 'own', isTonight: true },
+    { ...earlier, ...stored, path: 'earlier' },
+  ]);
+  expect(nightVerdict(judgeNights({ runs, unreadable: [] }, {}), true)).toBe(verdict);
 });
 
 it.each([
@@ -165,6 +186,7 @@ it.each<[Drill, string]>([
 });
 
 it.each<[Drill, string]>([
+  [{ file: { ageSeconds: 0 } }, "after this machine's clock, so its age is unknown"],
   [{ mib: 850 }, 'takes 85.0% of the quota'],
   [
     { rewritten: { valueBytes: 2 * MIB, writes: 250, share: 0.5, logEntries: 5_120 } },

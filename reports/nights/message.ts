@@ -15,7 +15,7 @@ import {
   nightlyFindings,
   type NightlyFinding,
 } from './findings';
-import { environmentChanges, nightHeadline, nightVerdict } from './headline';
+import { environmentChanges, incompletenessOf, nightHeadline, nightVerdict } from './headline';
 import type { Nights } from './nights';
 import { ownDataLines } from './ownData';
 import type { StoredRun } from '../result/storedRuns';
@@ -39,7 +39,8 @@ function openingLines(all: Nights, sentence: string): readonly string[] {
   const fixes = all.targets.flatMap(({ fixed }) => fixed.map(({ title }) => `fixed: ${title}`));
   const bullets = (lines: readonly string[]) => capped(lines).map((text) => `• ${text}`);
   const ofTests = [...bullets(ofBuild.map(findingLine)), ...bullets(fixes)];
-  if (!runs.some(isOfOwnData)) return [`${subjectOf(runs)}: ${sentence}`, ...ofTests];
+  if (!runs.some(isOfOwnData) && incompletenessOf(all) === undefined)
+    return [`${subjectOf(runs)}: ${sentence}`, ...ofTests];
   return [
     sentence,
     ...bullets(ofOwnData.map(findingLine)),

@@ -22,6 +22,6 @@ export function missingRunsIn(runs: readonly StoredRun[]): readonly MissingRun[]
 }
 
 /** Whether the runs did the same work, so that one is a retry of the other. */
-function isSameWork(a: StoredRun, b: StoredRun): boolean {
+export function isSameWork(a: StoredRun, b: StoredRun): boolean {
   return a.label === b.label && a.title === b.title && a.shard?.index === b.shard?.index;
 }

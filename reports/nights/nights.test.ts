@@ -52,10 +52,10 @@ function nights(...runs: readonly StoredRun[]) {
 }
 
 it('the nightly chat message says what was tested, and why a night did not run', () => {
-  const messageFor = (name: string): string | undefined => {
+  const messageFor = (name: string, verdict: Verdict = 'ok'): string | undefined => {
     const folder = mkdtempSync(join(tmpdir(), 'crucible-nights-'));
     const target = { name, how: 'not started', memberCount: 0, clusterName: 'prod' };
-    const properties = [{ ...property('completed', 'unknown'), reason: 'm1 exited\nbad flag' }];
+    const properties = [{ ...property('completed', verdict), reason: 'm1 exited\nbad flag' }];
     mkdirSync(join(folder, 'run'));
     writeReports({ ...sampleReport(), target, properties }, join(folder, 'run'));
     const message = writeNights(folder)?.message;
@@ -63,7 +63,9 @@ it('the nightly chat message says what was tested, and why a night did not run',
     return message;
   };
   expect(messageFor('etcd')).toMatch(/^Nightly test of a temporary cluster, not of prod itself: /);
-  expect(messageFor('etcd')).toMatch(/^.*\n1 inconclusive check\nReason: m1 exited bad flag\n/);
+  expect(messageFor('etcd', 'unknown')).toMatch(
+    /^Did not run: .* prod .*\n.*\nReason: m1 exited bad flag\n/,
+  );
   expect(messageFor('endpoints')).toMatch(/^Nightly test of prod: /);
 });
 
@@ -200,7 +202,7 @@ describe('the summary of a nightly test run', () => {
     expect(nightHeadline(all)).toMatchObject({
       tone: 'unknown',
       details: ['shard-7 produced no result'],
-      sentence: 'No new findings, but etcd 3.6: part 2 of 4 produced no result.',
+      sentence: 'Inconclusive: etcd 3.6: part 2 of 4 produced no result.',
     });
     expect(all.targets.map((target) => [target.target, nightStateOf(target, 1)])).toEqual([
       ['etcd 3.5', 'ok'],
@@ -212,9 +214,9 @@ describe('the summary of a nightly test run', () => {
   it('reports an aborted run as missing unless it was rerun', () => {
     const aborted = run(2, { completed: 'unknown' });
     const all = nights(run(1, { a: 'ok' }), aborted);
-    expect(nightHeadline(all).sentence).toContain('etcd 3.6: chaos produced no result');
+    expect(nightHeadline(all).details).toContain('etcd 3.6: chaos produced no result');
     expect(nightHeadline(nights(run(1, { a: 'ok' }), aborted, run(2, { a: 'ok' }))).sentence).toBe(
-      'No findings, but 1 check was inconclusive.',
+      '1 check was inconclusive.',
     );
   });
 
@@ -222,10 +224,10 @@ describe('the summary of a nightly test run', () => {
     const complete = run(1, { 'kill/alive': 'ok', 'lag/alive': 'ok' });
     const notRun = (day: number) => run(day, { 'kill/played': 'unknown', 'lag/alive': 'ok' });
     expect(nightHeadline(nights(complete, notRun(2))).sentence).toBe(
-      'No new findings, but etcd 3.6: all checks in kill were inconclusive.',
+      'Inconclusive: etcd 3.6: all checks in kill were inconclusive.',
     );
     expect(nightHeadline(nights(complete, notRun(2), notRun(3))).sentence).toBe(
-      'No findings, but 1 check was inconclusive.',
+      '1 check was inconclusive.',
     );
   });
 
@@ -285,7 +287,7 @@ describe('the nightly report files', () => {
     expect(writeNights(root)).toMatchObject({
       verdict: 'unknown',
       newVerdict: 'unknown',
-      sentence: 'No new findings, but 2026-01-31/reference produced no result.',
+      sentence: 'Inconclusive: 2026-01-31/reference produced no result.',
     });
   });
 

@@ -1,24 +1,13 @@
-/** Groups test runs by night, and tracks the checks and the defects of each target. */
+/** Tracks the checks and the defects of each target from night to night. */
 import { groupBy } from '../../src/base/helpers/lists';
 import type { Replay } from '../result/changes';
 import { checkNameOf } from '../result/checkNames';
-import type { MissingRun, PropertyResult } from '../result/runReport';
-import { replaces } from './builds';
+import type { PropertyResult } from '../result/runReport';
 import { DefectHistory, nightStates, type NightResult, type NightState } from './defectHistory';
-import { missingRunsIn } from './missing';
+import { groupByNight, type Night } from './grouping';
 import type { StoredRun, UnreadableRun } from '../result/storedRuns';
 
-export { nightStates, type NightState };
-
-export interface Night {
-  /** Start time of the first test run of this night, in ISO 8601. */
-  readonly startedAt: string;
-  readonly runs: readonly StoredRun[];
-  /** The runs that a corrected rerun has replaced. They are not among `runs`. */
-  readonly replaced: readonly StoredRun[];
-  /** Runs and shards that should have produced a verdict but did not. */
-  readonly missing: readonly MissingRun[];
-}
+export { nightStates, type Night, type NightState };
 
 /** The results of one check on one target over a series of nightly runs. */
 export interface CheckTrack {
@@ -49,41 +38,12 @@ export interface Nights {
   readonly targets: readonly TargetNights[];
   /** Whether the last night has left out some targets on purpose. Default false. */
   readonly isPartial?: boolean;
+  /** What the last night says about its own set-up, one sentence each. Default none. */
+  readonly remarks?: readonly string[];
 }
 
-/** Test runs that start within this time of the first one are grouped as one nightly run. */
-const NIGHT_MS = 12 * 3_600_000;
-const TIME_SEED = /^\d{4}-\d\d-\d\dT/;
 /** Maximum number of nightly runs shown in detail. Older ones still decide what is new. */
 const NIGHTS_MAX = 30;
-
-export function groupByNight(
-  runs: readonly StoredRun[],
-  unreadable: readonly UnreadableRun[] = [],
-): readonly Night[] {
-  const nights: { startedAt: string; runs: StoredRun[] }[] = [];
-  const datedRuns = runs.filter(({ startedAt }) => !Number.isNaN(Date.parse(startedAt)));
-  for (const run of [...datedRuns].reverse()) {
-    const last = nights.at(-1);
-    const elapsedMs =
-      last === undefined ? 0 : Date.parse(run.startedAt) - Date.parse(last.startedAt);
-    // The steps of a nightly job have its start time as their seed, and stay together.
-    const isLaterStep = TIME_SEED.test(run.seed) && run.seed === last?.runs.at(-1)!.seed;
-    if (last !== undefined && elapsedMs < (isLaterStep ? 2 : 1) * NIGHT_MS) last.runs.push(run);
-    else nights.push({ startedAt: run.startedAt, runs: [run] });
-  }
-  return nights.map((night) => {
-    const damaged = unreadable.filter(
-      ({ writtenAt }) => night === nights.at(-1) && writtenAt >= night.startedAt,
-    );
-    const damagedRuns = damaged.map(({ path }) => ({ name: path }));
-    const replaced = night.runs.filter((run, i) =>
-      night.runs.slice(i + 1).some((later) => replaces(later, run)),
-    );
-    const kept = night.runs.filter((run) => !replaced.includes(run));
-    return { ...night, runs: kept, replaced, missing: [...missingRunsIn(kept), ...damagedRuns] };
-  });
-}
 
 /** Returns a run's results, omitting the placeholders that stand for runs without a result. */
 export function resultsWithTarget(run: StoredRun): readonly PropertyResult[] {

@@ -1,5 +1,6 @@
 /** What a night says about the operator's own backup and live cluster, before anything else. */
 import { counted } from '../../src/base/helpers/words';
+import { durationText } from '../../src/etcd/advice/text';
 import { isFailedRestore } from '../result/checkNames';
 import { backupLine, drillLines, drillWarnings, isDrill, isOfOwnData } from '../result/drills';
 import { overallVerdict } from '../result/runReport';
@@ -7,6 +8,8 @@ import type { StoredRun } from '../result/storedRuns';
 import { formatDay } from '../write/dates';
 import type { Nights } from './nights';
 
+/** Clocks that differ by less than this are not worth a warning. */
+export const CLOCK_SKEW_SECONDS_MAX = 3_600;
 const DAY_SECONDS = 86_400;
 const YEAR_SECONDS = 365 * DAY_SECONDS;
 
@@ -49,13 +52,21 @@ export function ownDataSentences(all: Nights): readonly string[] {
   return ownRunsOf(all).map((run) => (isDrill(run) ? drillSentence(run) : adviceSentence(run)));
 }
 
+/** The drill takes the age of a file from the future as 0, and so passes `backup-age`. */
+function warningsOfDrill({ drill, backup, startedAt, seconds }: StoredRun): readonly string[] {
+  const warnings = drill ? drillWarnings(drill) : [];
+  if (backup?.ageSeconds !== 0) return warnings;
+  const aheadSeconds = (Date.parse(backup.modifiedAt) - Date.parse(startedAt)) / 1_000 - seconds;
+  if (aheadSeconds < CLOCK_SKEW_SECONDS_MAX) return warnings;
+  const ahead = `the backup is dated ${durationText(aheadSeconds)} after this machine's clock`;
+  return [...warnings, `Warning: ${ahead}, so its age is unknown.`];
+}
+
 /** Returns the warnings, which fail no night, and then the figures of each backup. */
 export function ownDataLines(all: Nights): readonly string[] {
   const runs = ownRunsOf(all);
   return [
-    ...runs.flatMap(
-      (run) => (isDrill(run) ? run.drill && drillWarnings(run.drill) : run.notes) ?? [],
-    ),
+    ...runs.flatMap((run) => (isDrill(run) ? warningsOfDrill(run) : run.notes)),
     ...runs.flatMap(({ backup, drill }) => [
       ...(backup ? [backupLine(backup)] : []),
       ...(drill ? drillLines(drill) : []),

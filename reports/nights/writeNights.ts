@@ -1,6 +1,6 @@
 /** Writes the nightly report for the runs in a folder: HTML, Markdown, and a chat message. */
 import { mkdirSync } from 'node:fs';
-import { join, relative, resolve, sep } from 'node:path';
+import { relative, resolve, sep } from 'node:path';
 
 import type { Verdict } from '../result/runReport';
 import { writeAtomically } from '../../src/base/runtime/writeAtomically';
@@ -9,9 +9,9 @@ import { writeNightsPage } from './nightsPage';
 import { writeNightsSummary } from './nightsSummary';
 import { withTrendChecks } from './backupTrend';
 import { messageOf } from './message';
-import { nightsOf } from './nights';
+import { nightsOf, type Nights } from './nights';
 import { nightHeadline, nightVerdict } from './headline';
-import { storedRuns, type StoredRun } from '../result/storedRuns';
+import { storedRuns, type StoredRun, type StoredRuns } from '../result/storedRuns';
 
 export interface NightsDocuments {
   /** The absolute path of each written file, by file name. */
@@ -38,30 +38,48 @@ export interface NightsOptions {
   readonly acceptCommand?: string;
 }
 
-/** Writes the nightly report. Returns undefined if the folder contains no runs. */
-export function writeNights(
-  folder: string,
-  options: NightsOptions = {},
-): NightsDocuments | undefined {
-  const { out = folder, mark = (run) => run, isOnlyNew = false, isPartial = false } = options;
-  const stored = storedRuns(folder);
+/** The nights of a folder, and its runs with all their checks, newest first. */
+export interface JudgedNights extends Nights {
+  readonly runs: readonly StoredRun[];
+}
+
+/** Reads and writes no file, so that a night has a verdict and a message on a full disk too. */
+export function judgeNights(stored: StoredRuns, options: NightsOptions): JudgedNights {
+  const { mark = (run) => run, isPartial = false } = options;
   const runs = withTrendChecks(stored.runs, mark);
-  if (runs.length === 0) return undefined;
-  const all = { ...nightsOf(runs, stored.unreadable), isPartial };
+  return { ...nightsOf(runs, stored.unreadable), isPartial, runs };
+}
+
+export function writeNightsFiles(
+  all: JudgedNights,
+  folder: string,
+  { out = folder, isOnlyNew = false }: NightsOptions,
+): NightsDocuments['paths'] {
   const directory = resolve(out);
   mkdirSync(directory, { recursive: true });
   const steps = relative(directory, resolve(folder)).split(sep);
   // A page outside the folder is meant to be published, and the runs are private.
   const base = steps[0] === '..' ? undefined : steps.join('/');
-  const paths = {
-    'index.html': join(directory, 'index.html'),
-    'summary.md': join(directory, 'summary.md'),
-  };
-  const page = writeNightsPage(all, runs, base, isOnlyNew);
+  const paths = nightsPathsIn(out);
+  const page = writeNightsPage(all, all.runs, base, isOnlyNew);
   writeAtomically(paths['index.html'], withMovableFolder(page, directory));
   writeAtomically(paths['summary.md'], writeNightsSummary(all));
+  return paths;
+}
+
+export function nightsPathsIn(out: string): NightsDocuments['paths'] {
+  return { 'index.html': resolve(out, 'index.html'), 'summary.md': resolve(out, 'summary.md') };
+}
+
+/** Writes the nightly report. Returns undefined if the folder contains no runs. */
+export function writeNights(
+  folder: string,
+  options: NightsOptions = {},
+): NightsDocuments | undefined {
+  const all = judgeNights(storedRuns(folder), options);
+  if (all.runs.length === 0) return undefined;
   return {
-    paths,
+    paths: writeNightsFiles(all, folder, options),
     verdict: nightVerdict(all, false),
     newVerdict: nightVerdict(all, true),
     sentence: nightHeadline(all).sentence,

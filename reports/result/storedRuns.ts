@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import { targetLabels } from './checkNames';
 import { type StoredResult, reportIn } from './resultFile';
 import { type RunReport, peakMemoryMiB } from './runReport';
-import { sum } from '../../src/base/helpers/lists';
+import { inRecordedOrder } from './runOrder';
+import { partition, sum } from '../../src/base/helpers/lists';
 
 export interface StoredRun extends Omit<RunReport, 'histories' | 'series'> {
   /** The run's directory relative to the folder of all runs, with `/` as the separator. */
@@ -19,6 +20,8 @@ export interface StoredRun extends Omit<RunReport, 'histories' | 'series'> {
   readonly label: string;
   readonly operations: number;
   readonly memoryMiB: number;
+  /** Set by the night that has just made this run. It is not stored. */
+  readonly isTonight?: true;
 }
 
 /** A directory whose result.json is corrupt or has another format version. */
@@ -40,7 +43,7 @@ const RUNS_MAX = 500;
 const DEPTH_MAX = 3;
 
 /** Finds the directories that contain a result. Skips `latest`, which is a link to one of them. */
-function runDirectories(root: string, subfolder = '', depth = 0): readonly string[] {
+export function runDirectories(root: string, subfolder = '', depth = 0): readonly string[] {
   const entries = readdirSync(join(root, subfolder), { withFileTypes: true });
   return entries
     .filter((entry) => entry.isDirectory() && !entry.name.startsWith('.'))
@@ -66,17 +69,21 @@ function readStored(root: string, path: string): Omit<StoredRun, 'label'> | 'dam
     if (typeof stored?.formatVersion !== 'number') return undefined;
     const { series, histories, ...run } = reportIn(stored);
     const operations = sum(histories.map((history) => history.operations));
-    if (!Array.isArray(run.faults)) return 'damaged';
+    if (!Array.isArray(run.faults) || typeof run.target.name !== 'string') return 'damaged';
     return { ...run, path, operations, memoryMiB: peakMemoryMiB(series) };
   } catch {
     return 'damaged';
   }
 }
 
-/** Loads the runs stored in a folder and its subfolders. */
-export function storedRuns(root: string): StoredRuns {
-  // Paths start with a timestamp, so sorting by name selects the newest runs.
-  const directories = [...runDirectories(root)].sort().reverse().slice(0, RUNS_MAX);
+/** Labels runs that were not labelled together. `runs` begins with the newest. */
+export function labelled(runs: readonly Omit<StoredRun, 'label'>[]): readonly StoredRun[] {
+  const labels = targetLabels(runs);
+  return runs.map((run, i) => ({ ...run, label: labels[i]! }));
+}
+
+/** Reads the runs in these directories, in the order given. */
+export function readRuns(root: string, directories: readonly string[]): StoredRuns {
   const runs: Omit<StoredRun, 'label'>[] = [];
   const unreadable: UnreadableRun[] = [];
   for (const path of directories) {
@@ -84,7 +91,16 @@ export function storedRuns(root: string): StoredRuns {
     if (run === 'damaged') unreadable.push({ path, writtenAt: timeOf(root, path) });
     else if (run !== undefined) runs.push(run);
   }
-  runs.sort((a, b) => (a.startedAt < b.startedAt ? 1 : a.startedAt > b.startedAt ? -1 : 0));
-  const labels = targetLabels(runs);
-  return { runs: runs.map((run, i) => ({ ...run, label: labels[i]! })), unreadable };
+  return { runs: labelled(runs), unreadable };
+}
+
+/** Loads the runs stored in a folder and its subfolders. */
+export function storedRuns(root: string): StoredRuns {
+  const { recorded, later } = inRecordedOrder(root, runDirectories(root));
+  const { runs, unreadable } = readRuns(root, [...recorded, ...later].slice(-RUNS_MAX).reverse());
+  const [ofLater, ofRecorded] = partition(runs, ({ path }) => later.includes(path));
+  const byStart = ofLater.toSorted((a, b) =>
+    a.startedAt < b.startedAt ? 1 : a.startedAt > b.startedAt ? -1 : 0,
+  );
+  return { runs: labelled([...byStart, ...ofRecorded]), unreadable };
 }

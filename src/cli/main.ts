@@ -5,7 +5,9 @@ import { describeInternalError, isInternalError } from '../base/helpers/internal
 import { columnsOf } from '../base/helpers/wrap';
 import { exitCodes } from '../base/runtime/command/exitCodes';
 import { watchOutput } from '../base/runtime/command/brokenPipe';
+import { stopSignals } from '../base/runtime/command/interrupt';
 import { withoutSecrets } from '../base/runtime/secrets';
+import type * as Announce from './nightly/announce';
 import { buildProgram } from './program';
 import { noteSecretOptions } from './secretOptions';
 import type * as ErrorText from './usage/errorText';
@@ -29,10 +31,20 @@ function maskStandardError(): void {
     write(typeof text === 'string' ? withoutSecrets(text) : text, ...rest);
 }
 
+/** Nobody reads the error of a scheduled job, so its webhook gets it too. */
+async function announceRejectedNight(words: readonly string[], text: string): Promise<void> {
+  // oxlint-disable-next-line typescript/no-require-imports -- members start faster without it
+  const { announceUsageError } = require('./nightly/announce') as typeof Announce;
+  await announceUsageError(words, text);
+}
+
 async function main(words: readonly string[]): Promise<void> {
   noteSecretOptions(words);
   maskStandardError();
-  const program = buildProgram(words);
+  let isUnstartedNight = words[0] === 'nightly';
+  // A signal that has a listener waits until the command is loaded, and can report it.
+  if (isUnstartedNight) for (const name of stopSignals) process.once(name, () => undefined);
+  const program = buildProgram(words).hook('preAction', () => void (isUnstartedNight = false));
   if (words.length === 0) {
     program.outputHelp();
     return;
@@ -49,6 +61,7 @@ async function main(words: readonly string[]): Promise<void> {
         usageErrorText(error as Error, program, words, columnsOf(process.stderr)),
       );
       process.exitCode = exitCodes.usage;
+      if (isUnstartedNight) await announceRejectedNight(words, (error as Error).message);
     } else {
       reportUnexpected(error);
     }

@@ -18,6 +18,7 @@ import {
 import { writeAtomically } from '../base/runtime/writeAtomically';
 import { runProgram } from '../base/runtime/runProgram';
 import { postToWebhook } from './webhook';
+import type { RetryLimits } from './webhookRetries';
 import type { Flags, OptionsOf } from './flags';
 import { printWarning } from './output';
 import { type CheckState, stateOf, faultCountOf } from '../../reports/result/runReport';
@@ -108,38 +109,50 @@ function quoteLabel(text: string): string {
   return `"${escaped}"`;
 }
 
+export function metricsText(
+  labels: Readonly<Record<string, string | undefined>>,
+  gauges: readonly Gauge[],
+): string {
+  const common = Object.entries(labels)
+    .flatMap(([label, value]) => (value === undefined ? [] : [`${label}=${quoteLabel(value)}`]))
+    .join(',');
+  const lines = gauges.flatMap(({ name, help, samples }) => [
+    `# HELP crucible_run_${name} ${help}`,
+    `# TYPE crucible_run_${name} gauge`,
+    ...samples.map(([more, value]) => `crucible_run_${name}{${common}${more}} ${value}`),
+  ]);
+  return [...lines, ''].join('\n');
+}
+
+function gaugeOf(name: string, help: string, value: number): Gauge {
+  return { name, help, samples: [['', value]] };
+}
+
+/** Returns the gauges that every command writes. `endedAt` is in seconds since the epoch. */
+export function outcomeGauges(isOk: boolean, endedAt: number, seconds: number): readonly Gauge[] {
+  return [
+    gaugeOf('ok', '1 if all checks passed.', Number(isOk)),
+    gaugeOf('end_timestamp_seconds', 'When the run ended.', Math.round(endedAt)),
+    gaugeOf('duration_seconds', 'How long the run took.', Math.round(seconds)),
+  ];
+}
+
 export function metricsOf(report: RunReport, gauges: readonly Gauge[] = []): string {
   const { properties, title, startedAt, seconds, histories } = report;
   const { clusterName, clusterId } = report.target;
-  const labels = Object.entries({
-    title,
-    target: targetOf(report),
-    name: clusterName,
-    cluster_id: clusterId,
-  })
-    .flatMap(([label, value]) => (value === undefined ? [] : [`${label}=${quoteLabel(value)}`]))
-    .join(',');
-  const metric = (name: string, help: string, samples: Gauge['samples']) => [
-    `# HELP crucible_run_${name} ${help}`,
-    `# TYPE crucible_run_${name} gauge`,
-    ...samples.map(([more, value]) => `crucible_run_${name}{${labels}${more}} ${value}`),
-  ];
+  const labels = { title, target: targetOf(report), name: clusterName, cluster_id: clusterId };
   const count = (state: CheckState): number =>
     properties.filter((result) => stateOf(result) === state).length;
   const counts = states.map((state) => [`,verdict="${state}"`, count(state)] as const);
-  const overall = overallVerdict(properties);
   const operations = histories.reduce((sum, { history }) => sum + history.operations.length, 0);
   const endedAt = Date.parse(startedAt) / 1_000 + seconds;
-  return [
-    ...metric('ok', '1 if all checks passed.', [['', overall === 'ok' ? 1 : 0]]),
-    ...metric('properties', 'Number of checks by verdict.', counts),
-    ...metric('end_timestamp_seconds', 'When the run ended.', [['', Math.round(endedAt)]]),
-    ...metric('duration_seconds', 'How long the run took.', [['', Math.round(seconds)]]),
-    ...metric('operations', 'Operations of all clients.', [['', operations]]),
-    ...metric('faults', 'Faults that were injected.', [['', faultCountOf(report)]]),
-    ...gauges.flatMap(({ name, help, samples }) => metric(name, help, samples)),
-    '',
-  ].join('\n');
+  return metricsText(labels, [
+    ...outcomeGauges(overallVerdict(properties) === 'ok', endedAt, seconds),
+    { name: 'properties', help: 'Number of checks by verdict.', samples: counts },
+    gaugeOf('operations', 'Operations of all clients.', operations),
+    gaugeOf('faults', 'Faults that were injected.', faultCountOf(report)),
+    ...gauges,
+  ]);
 }
 
 async function runCommand(
@@ -173,19 +186,32 @@ export async function warnOnError(label: string, work: () => Promise<void> | voi
   }
 }
 
-/** Writes the metrics and posts the message, with the link to the report as its last line. */
+/** Posts a message, with the link to the report as its last line. Returns false if it is lost. */
+export async function postMessage(
+  message: string,
+  options: NotifyOptions,
+  limits?: RetryLimits,
+): Promise<boolean> {
+  const { webhook } = options;
+  if (webhook === undefined) return true;
+  const text = [message, reportUrlOf(options)].filter(Boolean).join('\n');
+  let isDelivered = false;
+  await warnOnError('--webhook', async () => {
+    await postToWebhook(webhook, text, process.env, limits);
+    isDelivered = true;
+  });
+  return isDelivered;
+}
+
 export async function notify(
   { message, metrics }: Notification,
   options: NotifyOptions,
 ): Promise<void> {
-  const { webhook, metricsFile } = options;
+  const { metricsFile } = options;
   if (metricsFile !== undefined && metrics !== undefined) {
     await warnOnError(`--metrics-file ${metricsFile}`, () => writeAtomically(metricsFile, metrics));
   }
-  if (webhook !== undefined && message !== undefined) {
-    const text = [message, reportUrlOf(options)].filter(Boolean).join('\n');
-    await warnOnError('--webhook', () => postToWebhook(webhook, text));
-  }
+  if (message !== undefined) await postMessage(message, options);
 }
 
 export async function notifyRunFinished(

@@ -11,6 +11,8 @@ export interface ProgramOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'kill
   readonly limitMs?: number;
 }
 
+type SyncOptions = ProgramOptions & Pick<SpawnOptions, 'stdio'>;
+
 interface AsyncOptions extends ProgramOptions, Pick<SpawnOptions, 'detached'> {
   /** The descriptor that gets both output streams. Default: they are part of the result. */
   readonly outputTo?: number;
@@ -31,7 +33,7 @@ const OUTPUT_MAX = 64 * MIB;
 export function runProgramSync(
   command: string,
   argv: readonly string[],
-  { limitMs, ...options }: ProgramOptions = {},
+  { limitMs, ...options }: SyncOptions = {},
 ): ProgramResult {
   const settings = { ...options, timeout: limitMs, maxBuffer: OUTPUT_MAX };
   const { status, signal, stdout, stderr, error } = spawnSync(command, argv, settings);

@@ -1,28 +1,14 @@
 /** `crucible nightly`: one night of a scheduled job, from its drill to its message. */
-import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
 
-import { TargetError } from '../../../chaos';
-import type { NightsDocuments } from '../../../reports/nights/writeNights';
+import { nightsPathsIn } from '../../../reports/nights/writeNights';
 import { exitCodeOf } from '../../base/runtime/command/exitCodes';
-import { startTask } from '../../base/runtime/command/interrupt';
-import { orUsageError, UsageError } from '../../base/runtime/command/usageError';
-import { makeDirectories } from '../../base/runtime/makeDirectories';
 import { newCommand } from '../flags';
 import { examples, paragraph, runExitCodes } from '../help/layout';
-import type { KnownFile } from '../knownOptions';
-import { Night } from '../nightly/night';
-import {
-  knownFileOf,
-  nightlyFlags,
-  settingsOf,
-  type NightlyOptions,
-  type NightSettings,
-} from '../nightly/options';
-import { storeGaps, type Gap } from '../nightly/ownRuns';
-import { NightsFolder } from '../nightly/state';
-import { nightsSummary, writeNightsWith } from '../nightsReport';
-import { notify } from '../notify';
+import { NightJob } from '../nightly/job';
+import { nightlyFlags, type NightlyOptions } from '../nightly/options';
+import { startNightTask } from '../nightly/stopRequests';
+import { wrappedSummary } from '../nightsReport';
 import { printJson } from '../output';
 import { chosenTarget } from '../verify/targetChoice';
 
@@ -59,66 +45,20 @@ export function nightlyCommand(): Command {
 }
 
 async function run(_: unknown, typed: NightlyOptions, command: Command): Promise<void> {
-  const startedAt = new Date();
-  const folder = new NightsFolder(typed.state, startedAt);
-  const options: NightlyOptions = {
-    seed: startedAt.toISOString().slice(0, 19),
-    ...(existsSync(folder.path) && { name: folder.lastName()! }),
-    ...typed,
-    target: chosenTarget(command, command.args) ?? typed.target,
-  };
-  let known: KnownFile | undefined;
-  let settings: NightSettings;
-  try {
-    known = knownFileOf(options);
-    settings = settingsOf(options);
-    folder.create();
-    orUsageError(`--out ${options.out}`, () => makeDirectories(options.out));
-  } catch (error) {
-    if (error instanceof UsageError || error instanceof TargetError)
-      await announceRefusal(error, folder, options, known);
-    throw error;
-  }
-  using task = startTask('stopping; the night will be reported as inconclusive');
-  const hasChosenLimit = command.getOptionValueSource('minutes') !== 'default';
-  const night = new Night({ options, settings, folder, known: known?.path, hasChosenLimit, task });
-  await night.run();
-  task.progress.clear();
-  const { paths, newVerdict: verdict, message } = await report(night.gaps, folder, options, known);
-  if (verdict === 'ok' && settings.build && settings.parts.includes('tests'))
-    folder.accept(settings.build);
-  if (options.json) printJson({ verdict, message, paths });
-  else process.stdout.write(nightsSummary(paths));
+  using task = startNightTask();
+  const job = new NightJob({
+    typed,
+    targetOf: () => chosenTarget(command, command.args) ?? typed.target,
+    hasChosenLimit: command.getOptionValueSource('minutes') !== 'default',
+    task,
+  });
+  const { verdict, message, summary, isPublished } = await job.run();
+  const paths = nightsPathsIn(typed.out);
+  if (typed.json) printJson({ verdict, message, paths });
+  else process.stdout.write(wrappedSummary(summary));
   if (verdict === 'unknown' && !task.signal.aborted)
     task.print('Remove the reasons above, or allow more time with --minutes, and run it again.');
-  task.print(`page: ${paths['index.html']}`);
-  process.exitCode = exitCodeOf(verdict, task.signal.aborted);
-}
-
-async function report(
-  gaps: readonly Gap[],
-  folder: NightsFolder,
-  options: NightlyOptions,
-  known: KnownFile | undefined,
-): Promise<NightsDocuments> {
-  storeGaps(gaps, folder.tonight, options);
-  folder.prune();
-  const settings = { known, isOnlyNew: true, isPartial: options.only !== undefined };
-  // Only the page in the private folder links to the runs.
-  const documents = writeNightsWith(folder.path, settings)!;
-  await notify({ message: documents.message }, options);
-  const { out } = options;
-  return orUsageError(`--out ${out}`, () => writeNightsWith(folder.path, { ...settings, out })!);
-}
-
-/** Nobody reads the error of a scheduled job, and the last page would seem to be current. */
-async function announceRefusal(
-  { message: reason }: Error,
-  folder: NightsFolder,
-  options: NightlyOptions,
-  known: KnownFile | undefined,
-): Promise<void> {
-  if (options.webhook === undefined && !existsSync(folder.path)) return;
-  folder.create();
-  await report([{ title: 'the night', reason }], folder, options, known);
+  if (isPublished) task.print(`page: ${paths['index.html']}`);
+  // A signal that came after the last step has cost the night nothing.
+  process.exitCode = exitCodeOf(verdict, task.signal.aborted && verdict !== 'ok');
 }

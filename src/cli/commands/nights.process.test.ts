@@ -66,7 +66,7 @@ it('the nightly report separates new from old findings and fails if a shard is m
   ]);
   expect(run('2026-12-23', [], ['chaos-reference-container-3-4'])).toEqual([
     2,
-    '# No new findings, but reference 3.4 in containers: part 3 of 4 produced no result.',
+    '# Inconclusive: reference 3.4 in containers: part 3 of 4 produced no result.',
   ]);
   const machines = ['process', 'container'].flatMap((runtime) =>
     [1, 2, 3, 4].map((index) => `chaos-etcd-${runtime}-${index}-4`),

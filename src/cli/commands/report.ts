@@ -1,24 +1,25 @@
 /** `crucible report`: regenerates a run's report, merges runs, or writes the nightly report. */
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import {
   mergeRuns,
   overallVerdict,
   readRun,
+  writeNights,
   writeReports,
   chatMessageOf,
   type RunReport,
 } from '../../../reports';
 import { isOfOwnData } from '../../../reports/result/drills';
-import { groupByNight } from '../../../reports/nights/nights';
+import { groupByNight } from '../../../reports/nights/grouping';
 import { storedRuns } from '../../../reports/result/storedRuns';
 import { withoutFixed } from '../../../reports/verdict/known/storedPlans';
 import { notify, chatFlags } from '../notify';
 import { accept, decideWith, knownFlags, type KnownFile } from '../knownOptions';
 import { renderText, rowsFlags } from '../runOutput';
 import { UsageError } from '../../base/runtime/command/usageError';
-import { nightsSummary, writeNightsWith } from '../nightsReport';
+import { knownOptionsOf, wrappedSummary } from '../nightsReport';
 import { examples } from '../help/layout';
 import { Mistake } from '../usage/mistake';
 import { type Flags, type OptionsOf, newCommand } from '../flags';
@@ -98,9 +99,10 @@ function isFolderOfRuns(path: string): boolean {
 async function reportNights(folder: string, options: ReportOptions): Promise<boolean> {
   const known = options.known?.isUpdated ? acceptNights(folder, options.known) : options.known;
   const { out = folder, onlyNew: isOnlyNew } = options;
-  const documents = writeNightsWith(folder, { known, out, isOnlyNew });
+  const documents = writeNights(folder, { ...knownOptionsOf(folder, known), out, isOnlyNew });
   if (documents === undefined) return false;
-  print(documents.paths, options, () => nightsSummary(documents.paths));
+  const { paths } = documents;
+  print(paths, options, () => wrappedSummary(readFileSync(paths['summary.md'], 'utf8')));
   await notify({ message: documents.message }, options);
   const verdict = options.onlyNew === true ? documents.newVerdict : documents.verdict;
   if (options.exitCode === true) process.exitCode = exitCodeOf(verdict);

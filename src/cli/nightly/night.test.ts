@@ -1,67 +1,37 @@
 /** Runs `crucible nightly` with stand-ins for its steps, and checks its folder and its verdict. */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { readdirSync } from 'node:fs';
 
-import { emptyReport } from '../../../chaos';
-import { findingKinds, findingOf } from '../../../models';
-import { createRunDirectory, failed, inconclusive, passed, writeAmongRuns } from '../../../reports';
-import type { CommandOptions, CommandResult } from '../fleet/worker/runCommand';
-import { buildProgram } from '../program';
-import { stepRunner } from './night';
+import { writeNights } from '../../../reports';
+import type { CommandResult } from '../fleet/worker/runCommand';
+import { FolderInUse, locker } from './lock';
+import { FakeJob, stepThatIs, type StepVerdict } from './testing/fakeJob';
 
-const check = { id: 'cases', title: 'cases', evidence: {} };
-const results = {
-  ok: passed(check, {}),
-  fail: failed(check, {}, findingOf(findingKinds.lost, { observed: 'gone' })),
-  unknown: inconclusive(check, {}, 'busy'),
-};
+const DRILL = 'reference --only=drill --backup=a.db';
 
+let job: FakeJob;
 let root: string;
-let steps: CommandOptions[];
-let output: string;
-
-const pathOf = (name: string): string => join(root, name);
-const read = (name: string): string => readFileSync(pathOf(name), 'utf8');
-
-function write(name: string, text = ''): void {
-  mkdirSync(dirname(pathOf(name)), { recursive: true });
-  writeFileSync(pathOf(name), text, { mode: 0o755 });
-}
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'crucible-nightly-'));
-  write('etcd', 'new');
-  jest.spyOn(process.stderr, 'write').mockImplementation(() => true);
-  jest.spyOn(process.stdout, 'write').mockImplementation((text) => !!(output += String(text)));
+  job = new FakeJob();
+  root = job.root;
+  job.write('etcd', 'new');
+  jest.spyOn(locker, 'lock').mockReturnValue({ [Symbol.dispose]: () => undefined });
 });
 
-afterEach(() => {
-  jest.restoreAllMocks();
-  process.exitCode = 0;
-  rmSync(root, { recursive: true });
-});
+afterEach(() => job[Symbol.dispose]());
 
 /** Each step stores a run with this verdict, or else only ends in this way. */
-async function night(line: string, outcome: keyof typeof results | Partial<CommandResult> = 'ok') {
-  [steps, output] = [[], ''];
-  jest.spyOn(stepRunner, 'runCommand').mockImplementation((step) => {
-    steps.push(step);
-    const result = { code: 0, killedBy: null, lines: [], stderr: '', seconds: 0 };
-    if (typeof outcome !== 'string') return Promise.resolve({ ...result, ...outcome });
-    const out = step.words.find((word) => word.startsWith('--out='))!.slice('--out='.length);
-    const report = emptyReport({ title: 'step', command: '' }, 'store', '');
-    const target = { ...report.target, clusterName: 'prod' };
-    const run = { ...report, target, startedAt: new Date().toISOString() };
-    writeAmongRuns({ ...run, properties: [results[outcome]] }, createRunDirectory(out, new Date()));
-    return Promise.resolve(result);
-  });
-  const words = ['nightly', `--state=${root}/nights`, `--out=${root}/public`, ...line.split(' ')];
-  await buildProgram(words).parseAsync(words, { from: 'user' });
-  return process.exitCode;
+function night(line: string, outcome: StepVerdict | Partial<CommandResult> = 'ok') {
+  return job.night(line, typeof outcome === 'string' ? stepThatIs(outcome) : () => outcome);
 }
 
-const wordsOf = (step: number): string => steps[step]!.words.join(' ');
+async function messageOf(...parameters: Parameters<typeof night>): Promise<string> {
+  await night(`${parameters[0]} --json`, parameters[1]);
+  return (JSON.parse(/^\{.*/m.exec(job.output)![0]) as { message: string }).message;
+}
+
+const wordsOf = (step: number): string => job.steps[step]!.words.join(' ');
+const days = (): string[] => readdirSync(`${root}/nights`).filter((name) => /^\d/.test(name));
 
 it.each([
   ['ok', 0, 'new'],
@@ -70,14 +40,14 @@ it.each([
 ] as const)(
   'a night that is %s exits with %i, and keeps the %s build',
   async (verdict, code, kept) => {
-    write('nights/.accepted/etcd', 'old');
-    write('nights/.accepted/flags', '--old\n');
+    job.write('nights/.accepted/etcd', 'old');
+    job.write('nights/.accepted/flags', '--old\n');
     expect(await night(`etcd:${root}/etcd --etcd-flags=--new`, verdict)).toBe(code);
-    expect(['etcd', 'flags'].map((name) => read(`nights/.accepted/${name}`))).toEqual([
+    expect(['etcd', 'flags'].map((name) => job.read(`nights/.accepted/${name}`))).toEqual([
       kept,
       `--${kept}\n`,
     ]);
-    expect(existsSync(pathOf('nights/.accepted/previous/etcd'))).toBe(verdict === 'ok');
+    expect(job.has('nights/.accepted/previous/etcd')).toBe(verdict === 'ok');
   },
 );
 
@@ -87,7 +57,7 @@ it.each([
 ] as const)('a first build that is %s becomes the baseline: %s', async (verdict, isKept) => {
   await night(`etcd:${root}/etcd`, verdict);
   expect(wordsOf(1)).toContain(`--baseline=accepted:${root}/nights/.accepted`);
-  expect(existsSync(pathOf('nights/.accepted/etcd'))).toBe(isKept);
+  expect(job.has('nights/.accepted/etcd')).toBe(isKept);
 });
 
 it('the reference store has no baseline, and a later night keeps the --name', async () => {
@@ -101,10 +71,10 @@ it('a night of only the drill accepts no build', async () => {
   expect(await night(`etcd:${root}/etcd --backup=-a.db --only=drill --time-limit=restore=1m`)).toBe(
     0,
   );
-  expect(steps.map((_, i) => wordsOf(i))).toEqual([
+  expect(job.steps.map((_, i) => wordsOf(i))).toEqual([
     expect.stringMatching(/^rehearse --from=etcd:.* --time-limit=restore=60s .* -- -a.db$/),
   ]);
-  expect(existsSync(pathOf('nights/.accepted'))).toBe(false);
+  expect(job.has('nights/.accepted')).toBe(false);
 });
 
 it.each<[Partial<CommandResult>, string]>([
@@ -113,16 +83,16 @@ it.each<[Partial<CommandResult>, string]>([
   [{ code: 130, stoppedFor: 'time' }, 'did not fit into'],
 ])('a step that ends with %j makes the night inconclusive until a rerun', async (end, reason) => {
   expect(await night('reference', end)).toBe(2);
-  expect(output.replaceAll('\n', ' ')).toContain(reason);
+  expect(job.output.replaceAll('\n', ' ')).toContain(reason);
   expect(await night('reference')).toBe(0);
 });
 
 it('an unreachable live cluster is no pass, and only advise gets its password', async () => {
   const line = 'reference --observe=127.0.0.1:1 --user=reader:Zq7Wv3-Xk9';
   expect(await night(`${line} --only=advise`, { code: 64, stderr: 'unreachable' })).toBe(2);
-  expect(output).toContain('The live cluster could not be checked');
+  expect(job.output).toContain('The live cluster could not be checked');
   await night(line, { code: 64 });
-  const passwords = steps.map(({ environment }) => environment!['ETCDCTL_PASSWORD']);
+  const passwords = job.steps.map(({ environment }) => environment!['ETCDCTL_PASSWORD']);
   expect(passwords).toEqual(['Zq7Wv3-Xk9', undefined, undefined]);
   expect(wordsOf(0)).not.toContain('Zq7Wv3');
 });
@@ -137,15 +107,82 @@ it.each([
 ])('a night with %s does not start, and its page says so', async (line, reason) => {
   await night('reference');
   await expect(night(line)).rejects.toThrow(reason);
-  expect([steps, read('public/index.html')]).toEqual([[], expect.stringContaining(reason)]);
+  expect([job.steps, job.read('public/index.html')]).toEqual([[], expect.stringContaining(reason)]);
 });
 
-it('a night removes its old runs and histories, but no other files', async () => {
+it('a night keeps the runs of 30 earlier days, the histories of one, and other files', async () => {
   const dayOf = (age: number): string =>
     `nights/${new Date(Date.now() - age * 86_400_000).toISOString().slice(0, 10)}`;
-  const kept = [`${dayOf(5)}/index.html`, `${dayOf(50)}/backup.db`, 'nights/notes/history.jsonl'];
-  const removed = [`${dayOf(40)}/index.html`, `${dayOf(5)}/run/kill/history.jsonl`];
-  for (const name of [...kept, ...removed]) write(name);
+  const historyOf = (age: number): string => `${dayOf(age)}/run/kill/history.jsonl`;
+  const pages = Array.from({ length: 30 }, (_, i) => `${dayOf(i + 1)}/index.html`);
+  const kept = [...pages, historyOf(1), `${dayOf(50)}/backup.db`, 'nights/notes/history.jsonl'];
+  const removed = [`${dayOf(31)}/index.html`, historyOf(2)];
+  for (const name of [...kept, ...removed]) job.write(name);
   await night('reference');
-  expect([...kept, ...removed].filter((name) => existsSync(pathOf(name)))).toEqual(kept);
+  expect([...kept, ...removed].filter((name) => job.has(name))).toEqual(kept);
+});
+
+it.each([120, -120, 9_000, -9_000])(
+  'after one night with a clock that is off by %i hours, each night has its own verdict',
+  async (hours) => {
+    expect(await night(DRILL)).toBe(0);
+    job.shiftClock(24 + hours);
+    expect(await night(DRILL)).toBe(0);
+    job.shiftClock(24 - hours);
+    expect(await night(DRILL, 'fail')).toBe(1);
+    expect(writeNights(`${root}/nights`)!.verdict).toBe('fail');
+    expect(days()).toHaveLength(3);
+  },
+);
+
+it('a night says that its clock is behind that of the night before', async () => {
+  await night(DRILL);
+  job.shiftClock(-120);
+  expect(await messageOf(DRILL)).toMatch(/^Warning: the clock is 5.* days behind/m);
+});
+
+it('a night is judged neither by another --name, nor by a part that it did not run', async () => {
+  expect(await night(`${DRILL} --name=staging`, 'fail')).toBe(1);
+  expect(await messageOf(`${DRILL} --name=prod`)).not.toContain('staging');
+  expect(process.exitCode).toBe(0);
+  expect(await night('reference --name=staging')).toBe(0);
+});
+
+it('each --name has its own accepted build', async () => {
+  await night(`etcd:${root}/etcd --name=prod --etcd-flags=--a`);
+  await night(`etcd:${root}/etcd --name=staging --etcd-flags=--b`);
+  expect(wordsOf(1)).toContain(`--baseline=accepted:${root}/nights/.accepted-staging `);
+  expect(job.read('nights/.accepted/flags')).toBe('--a\n');
+});
+
+it('a night whose folder is in use does not run, and writes nothing there', async () => {
+  jest.spyOn(locker, 'lock').mockImplementation(() => {
+    throw new FolderInUse('another night');
+  });
+  expect(await messageOf(`${DRILL} --name=prod`)).toMatch(
+    /^Did not run: the night of prod has no result.\nReason: another night\n/,
+  );
+  expect([process.exitCode, job.steps, readdirSync(`${root}/nights`)]).toEqual([2, [], []]);
+});
+
+it('a night warns of a missing lock, a damaged run, and flags that it ignores', async () => {
+  jest.spyOn(locker, 'lock').mockReturnValue({ problem: 'ENOLCK', [Symbol.dispose]: () => {} });
+  job.write('nights/2099-01-01/run/result.json', '{"formatVersion": 1, "tit');
+  const message = await messageOf('reference --only=tests --backup=a.db --server-name=etcd');
+  expect(message.match(/(?<=^Warning: ).*/gm)).toEqual([
+    'no part of this night uses --backup and --server-name',
+    `${root}/nights is not locked against another night: ENOLCK`,
+    'the comparison omits 1 damaged run: 2099-01-01/run',
+  ]);
+  expect(process.exitCode).toBe(0);
+});
+
+it('a night whose page cannot be published says so first, also on its private page', async () => {
+  job.write('public/index.html/file');
+  const opening = 'Did not finish: the night could not complete its report.';
+  expect((await messageOf('reference')).split('\n')[0]).toBe(opening);
+  expect([process.exitCode, job.read('nights/index.html')]).toEqual([
+    2,
+    expect.stringContaining(opening),
+  ]);
 });

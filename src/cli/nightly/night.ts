@@ -5,20 +5,23 @@
  * without a result is never a pass. The output of a step goes only to the private folder, since it
  * can hold a request that crashes the store, and a CI job publishes its log.
  */
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { logFlagsOf } from '../../../chaos/operate/rehearsal/drill/members';
 import { startClock, type TimeLeft } from '../../../chaos/time/budget';
 import { formatSeconds, packageDirectory, type CommandOption } from '../../../reports';
 import { ACCEPTED_PREFIX } from '../../../reports/nights/builds';
-import { hasNoVerdict } from '../../../reports/result/runReport';
+import { hasNoVerdict, overallVerdict } from '../../../reports/result/runReport';
+import { listed } from '../../base/helpers/words';
 import type { Task } from '../../base/runtime/command/interrupt';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
+import { noteInheritedCredentials, noteSecret } from '../../base/runtime/secrets';
 import type { StoreAdvice } from '../../etcd/advice';
 import { crucibleCommand, runCommand, type CommandResult } from '../fleet/worker/runCommand';
+import type { NightReport } from './nightReport';
 import type { NightlyOptions, NightSettings } from './options';
-import { storeAdvice, type Gap } from './ownRuns';
+import { adviceRunOf, type Gap } from './ownRuns';
 import type { NightsFolder } from './state';
 
 /** Starts each step. The stories run them in their own process instead, on fake builds. */
@@ -29,6 +32,14 @@ const FIXED_TESTS_MINUTES = 30;
 const GRACE_SECONDS = 60;
 const PROGRESS_MS = 1_000;
 const REASON_LINES_MAX = 5;
+const INTERRUPTED = 'the job was interrupted';
+
+/** The titles of the steps of each part. */
+const titles = {
+  advise: ['advise'],
+  drill: ['the drill'],
+  tests: ['the tests of lag and memory', 'the tests with faults'],
+} as const;
 
 type FlagValues = Readonly<Record<string, string | number | readonly string[] | undefined>>;
 
@@ -46,7 +57,8 @@ export interface NightContext {
   readonly options: NightlyOptions;
   readonly settings: NightSettings;
   readonly folder: NightsFolder;
-  readonly known: string | undefined;
+  /** Gets the runs and the gaps. */
+  readonly report: NightReport;
   /** Whether the user has given `--minutes`. */
   readonly hasChosenLimit: boolean;
   readonly task: Task;
@@ -59,55 +71,78 @@ function optionsIn(flags: FlagValues): readonly Required<CommandOption>[] {
 }
 
 export class Night {
-  /** The steps that left no result, or were cut short. */
-  readonly gaps: Gap[] = [];
   private readonly timeLeft: TimeLeft;
+  private readonly unfinished: Set<string>;
+  private readonly password: string | undefined;
 
   constructor(private readonly context: NightContext) {
-    this.timeLeft = startClock(context.options.minutes * 60);
+    const { options, settings } = context;
+    this.timeLeft = startClock(options.minutes * 60);
+    this.unfinished = new Set(settings.parts.flatMap((part) => titles[part]));
+    this.password = /:(.*)/s.exec(options.user ?? '')?.[1] ?? options.password;
+    noteSecret({ name: '--password', value: this.password ?? '' });
+    noteInheritedCredentials();
   }
 
   /** The operator's own data comes first, so that no long search can use up its time. */
   async run(): Promise<void> {
-    const { parts } = this.context.settings;
-    if (parts.includes('advise')) await this.advise();
-    if (parts.includes('drill')) await this.drill();
-    if (parts.includes('tests')) await this.test();
+    const { settings, report } = this.context;
+    for (const part of ['advise', 'drill', 'tests'] as const) {
+      if (!settings.parts.includes(part)) continue;
+      try {
+        await this[part]();
+      } catch (error) {
+        const open = titles[part].filter((title) => this.unfinished.delete(title));
+        const title = open.length > 0 ? listed(open) : titles[part].at(-1)!;
+        report.gaps.push({ title, reason: (error as Error).message });
+      }
+    }
+  }
+
+  /** Returns the gaps that an interruption leaves: the running step, and all later ones. */
+  unfinishedSteps(): readonly Gap[] {
+    return [...this.unfinished].map((title) => ({ title, reason: INTERRUPTED }));
+  }
+
+  /** Returns the flags with which a step reads the live cluster, without the password. */
+  private accessFlags(): FlagValues {
+    const { cacert, cert, key, serverName, user } = this.context.options;
+    return { 'server-name': serverName, user: user?.split(':')[0], cacert, cert, key };
   }
 
   private async advise(): Promise<void> {
-    const { options, settings, folder, known } = this.context;
+    const { options, settings, report } = this.context;
     const { snapshotCount, catchUpEntries } = logFlagsOf(settings.flags);
-    const { cacert, cert, key, metrics, name } = options;
     const flags = {
       endpoints: options.observe,
       'memory-limit': options.memoryLimit,
       'snapshot-count': snapshotCount,
       'snapshot-catchup-entries': catchUpEntries,
-      'server-name': options.serverName,
-      user: options.user?.split(':')[0],
-      cacert,
-      cert,
-      key,
-      metrics,
+      ...this.accessFlags(),
+      metrics: options.metrics,
     };
-    const step = { title: 'advise', log: 'advise.log', command: 'advise', operands: ['--json'] };
     const startedAt = new Date();
-    const secondsMax = this.timeLeft(1 / settings.parts.length)!;
-    const result = await this.execute({ ...step, flags: { ...flags, known, name }, secondsMax });
+    const result = await this.execute({
+      title: titles.advise[0],
+      log: 'advise.log',
+      command: 'advise',
+      operands: ['--json'],
+      flags: { ...flags, known: report.known?.path, name: options.name },
+      secondsMax: this.timeLeft(1 / settings.parts.length)!,
+    });
     if (result === undefined || result.stoppedFor !== undefined) return;
     const hasAdvice = result.code === exitCodes.ok || result.code === exitCodes.violated;
     const line = hasAdvice ? result.lines.at(-1) : undefined;
     const outcome = line === undefined ? reasonOf(result) : (JSON.parse(line) as StoreAdvice);
     const invocation = { name: 'advise', operands: [], options: optionsIn(flags) };
-    storeAdvice(outcome, { folder: folder.tonight, startedAt, invocation, options });
+    report.add(adviceRunOf(outcome, { startedAt, invocation, options }));
   }
 
   private async drill(): Promise<void> {
     const { options, settings } = this.context;
     const limits = Object.entries(options.timeLimit ?? {});
     await this.store({
-      title: 'the drill',
+      title: titles.drill[0],
       log: 'drill.log',
       command: 'rehearse',
       operands: ['--', options.backup!],
@@ -125,13 +160,13 @@ export class Night {
   }
 
   /** Each night has a new seed, and first replays the plans of accepted and earlier findings. */
-  private async test(): Promise<void> {
-    const { options, settings, folder, known, task } = this.context;
+  private async tests(): Promise<void> {
+    const { options, settings, folder, report, task } = this.context;
     const { build, flags: etcdFlags, searchMinutes } = settings;
-    const isFirstBuild = build !== undefined && !folder.hasAcceptedBuild;
+    const isFirstBuild = build !== undefined && !folder.hasAcceptedBuild(options.name);
     if (isFirstBuild) {
       task.print('There is no accepted build yet, so this one is taken.');
-      folder.accept(build);
+      folder.accept(build, options.name);
     }
     const flags = {
       target: options.target,
@@ -140,13 +175,13 @@ export class Night {
       profile: options.profile === 'etcd' ? undefined : options.profile,
       env: options.env,
       entrypoint: options.entrypoint?.join(' '),
-      baseline: build && ACCEPTED_PREFIX + folder.accepted,
+      baseline: build && ACCEPTED_PREFIX + folder.acceptedOf(options.name),
       earlier: folder.path,
-      known,
+      known: report.known?.path,
     };
     // These two take a few minutes. They have their own deadline, since a search would use it up.
     await this.store({
-      title: 'the tests of lag and memory',
+      title: titles.tests[0],
       log: 'core.log',
       command: 'chaos',
       operands: ['lag', 'memory', '--quick'],
@@ -156,7 +191,7 @@ export class Night {
     // A limit that the user has chosen also gives the comparison of failures more time.
     const minutes = this.minutesLeft(1);
     const hasVerdict = await this.store({
-      title: 'the tests with faults',
+      title: titles.tests[1],
       log: 'log',
       command: 'chaos',
       operands: ['explore', 'crashes', 'kill', 'partition', 'rolling', 'membership'],
@@ -168,7 +203,7 @@ export class Night {
       secondsMax: this.timeLeft()! + GRACE_SECONDS,
     });
     // A first build that gets no verdict, as with a misspelled flag, would block every later night.
-    if (isFirstBuild && !hasVerdict) folder.forgetAcceptedBuild();
+    if (isFirstBuild && !hasVerdict) folder.forgetAcceptedBuild(options.name);
   }
 
   private minutesLeft(share: number): number {
@@ -177,27 +212,38 @@ export class Night {
 
   /** Runs a command that must store a run. Returns whether any of its checks passed or failed. */
   private async store(step: Step): Promise<boolean> {
-    const { folder, options } = this.context;
-    const earlier = folder.runsOfTonight().map(({ path }) => path);
+    const { folder, options, report } = this.context;
+    const before = folder.directoriesOfToday();
     const shared = { name: options.name, seed: options.seed, out: folder.tonight };
     const result = await this.execute({ ...step, flags: { ...step.flags, ...shared } });
-    const run = folder.runsOfTonight().find(({ path }) => !earlier.includes(path));
-    if (result && !result.stoppedFor && run === undefined)
-      this.gaps.push({ title: step.title, reason: reasonOf(result) });
-    return run !== undefined && !hasNoVerdict(run.properties);
+    const runs = folder.runsSince(before);
+    report.runs.push(...runs);
+    const results = runs.flatMap(({ properties }) => properties);
+    if (result !== undefined && result.stoppedFor === undefined) {
+      // A step may crash after it has stored a pass.
+      const isDenied = result.code !== exitCodes.ok && overallVerdict(results) === 'ok';
+      if (results.length === 0 || result.killedBy !== null || isDenied)
+        report.gaps.push({ title: step.title, reason: reasonOf(result) });
+    }
+    return results.length > 0 && !hasNoVerdict(results);
   }
 
   /** Returns undefined if the night was interrupted, or its time was up, before the step began. */
   private async execute(step: Step): Promise<CommandResult | undefined> {
-    const { folder, task, options } = this.context;
+    const { folder, task, options, report } = this.context;
     const { title, secondsMax } = step;
     const noteStop = (): void => {
       const limit = `it did not fit into --minutes ${options.minutes}`;
-      this.gaps.push({ title, reason: task.signal.aborted ? 'the job was interrupted' : limit });
+      report.gaps.push({ title, reason: task.signal.aborted ? INTERRUPTED : limit });
+      this.unfinished.delete(title);
     };
     if (task.signal.aborted || this.timeLeft() === 0) return void noteStop();
     const log = join(folder.tonight, step.log);
-    writeFileSync(log, '');
+    // Another night of this day may have written to the log, and a step can do without it.
+    const onOutput = (chunk: Buffer | string): void =>
+      report.attempt('its logs', () => appendFileSync(log, chunk));
+    report.attempt('its logs', () => mkdirSync(folder.tonight, { recursive: true }));
+    onOutput(`--- ${[options.name, new Date().toISOString()].filter(Boolean).join(' ')}\n`);
     task.print(`Running ${title}; its output is in ${log}`);
     const startedMs = performance.now();
     const elapsed = (): string => formatSeconds((performance.now() - startedMs) / 1_000);
@@ -209,11 +255,12 @@ export class Night {
         words: [step.command, ...flags, ...step.operands],
         directory: process.cwd(),
         environment: this.environmentOf(step),
-        onOutput: (chunk) => appendFileSync(log, chunk),
+        onOutput,
         secondsMax,
         signal: task.signal,
       });
       if (result.stoppedFor !== undefined) noteStop();
+      this.unfinished.delete(title);
       return result;
     } finally {
       clearInterval(timer);
@@ -223,12 +270,13 @@ export class Night {
   /** Members inherit the environment of their step, so it gets no secret that it does not need. */
   private environmentOf({ command }: Step): NodeJS.ProcessEnv {
     const { folder, options } = this.context;
-    const password = /:(.*)/s.exec(options.user ?? '')?.[1] ?? options.password;
+    const readsCluster = command !== 'chaos' && options.observe !== undefined;
     return {
       ...process.env,
       WEBHOOK: undefined,
-      ETCDCTL_PASSWORD: command === 'advise' ? password : undefined,
-      CRUCIBLE_CACHE: join(folder.accepted, 'records'),
+      ...(!readsCluster && { ETCDCTL_USER: undefined }),
+      ETCDCTL_PASSWORD: readsCluster ? this.password : undefined,
+      CRUCIBLE_CACHE: join(folder.acceptedOf(options.name), 'records'),
     };
   }
 }

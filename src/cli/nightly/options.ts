@@ -8,7 +8,7 @@ import { orUsageError, UsageError } from '../../base/runtime/command/usageError'
 import { noteOption } from '../../base/runtime/secrets';
 import { jsonFlag, type Flags, type OptionsOf } from '../flags';
 import { openKnownFile, type KnownFile } from '../knownOptions';
-import { chatFlags, nameFlag } from '../notify';
+import { chatFlags, notifyFlags } from '../notify';
 import { drillSettingFlags, parseDrillFlags } from '../rehearse/drill';
 import { duration } from '../units';
 import { Mistake } from '../usage/mistake';
@@ -58,9 +58,8 @@ export const nightlyFlags = {
   ...memberFlags,
   ...profileFlag,
   ...accessFlags,
-  ...chatFlags,
+  ...notifyFlags,
   '--webhook <url>': { ...chatFlags['--webhook <url>'], parse: parseWebhook, env: 'WEBHOOK' },
-  ...nameFlag,
   ...jsonFlag,
 } satisfies Flags;
 

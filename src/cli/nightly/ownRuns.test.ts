@@ -2,7 +2,7 @@
 import { overallVerdict } from '../../../reports';
 import { GIB } from '../../base/helpers/sizes';
 import type { SharedAdvice, StoreAdvice } from '../../etcd/advice';
-import { adviceRunOf } from './ownRuns';
+import { adviceContentOf } from './ownRuns';
 
 it.each<[string, Partial<SharedAdvice>, Partial<StoreAdvice>, string]>([
   ['a forecast above the limit', { forecastBytes: 5 * GIB }, {}, 'fail'],
@@ -12,7 +12,7 @@ it.each<[string, Partial<SharedAdvice>, Partial<StoreAdvice>, string]>([
   ['keys that could not be read', {}, { notSeen: 'permission denied' }, 'unknown'],
 ])('a live cluster with %s gets its verdict and its remedy', (_, more, ofStore, verdict) => {
   const remedies = [{ what: 'split the key' }];
-  const run = adviceRunOf({
+  const run = adviceContentOf({
     members: [],
     missing: [],
     advice: [{ rule: 'log-size', level: 'warning', what: 'it grows', remedies, ...more }],

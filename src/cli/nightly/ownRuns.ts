@@ -1,12 +1,10 @@
-/** The runs that a night stores by itself: the advice on a live cluster, and what did not run. */
+/** The runs that a night makes by itself: the advice on a live cluster, and what did not run. */
 import { emptyReport } from '../../../chaos';
 import { decided } from '../../../chaos/suites/harness/scenario';
 import { defineCheck } from '../../../models';
 import {
   commandLineOf,
-  createRunDirectory,
   inconclusive,
-  writeAmongRuns,
   type CheckResult,
   type CliInvocation,
   type RunReport,
@@ -22,14 +20,13 @@ import {
 } from '../../etcd/advice';
 import type { NightlyOptions } from './options';
 
-/** A step of the night that has no complete result. */
+/** Work of the night that has no complete result. `title` follows the word "completes". */
 export interface Gap {
   readonly title: string;
   readonly reason: string;
 }
 
-interface Place {
-  readonly folder: string;
+interface Origin {
   readonly startedAt: Date;
   readonly invocation: CliInvocation;
   readonly options: Pick<NightlyOptions, 'name' | 'seed'>;
@@ -45,21 +42,28 @@ const observed = defineCheck({
   evidence: {},
 });
 
+const responds = defineCheck({
+  id: 'responds',
+  title: 'The live cluster responds',
+  failureTitle: 'The live cluster does not respond',
+  category: 'outage',
+  evidence: {},
+});
+
 /** The target has no version, so that its track continues across upgrades. */
-function store(target: string, content: Content, place: Place): void {
-  const { folder, startedAt, invocation } = place;
-  const { name, seed = '' } = place.options;
+function runOf(target: string, content: Content, origin: Origin): RunReport {
+  const { startedAt, invocation } = origin;
+  const { name, seed = '' } = origin.options;
   const report = emptyReport({ ...content, command: commandLineOf(invocation) }, target, '');
-  const run: RunReport = {
+  return maskedResult({
     ...report,
     ...content,
     invocation,
     seed,
     target: { ...report.target, ...(name !== undefined && { clusterName: name }) },
     startedAt: startedAt.toISOString(),
-    seconds: (new Date().getTime() - startedAt.getTime()) / 1_000,
-  };
-  writeAmongRuns(maskedResult(run), createRunDirectory(folder, startedAt));
+    seconds: Math.max(0, (new Date().getTime() - startedAt.getTime()) / 1_000),
+  });
 }
 
 /** A memory limit that the user has not given is a guess, and so only ever a reason to warn. */
@@ -90,7 +94,7 @@ function failureOf(advice: SharedAdvice): CheckResult {
 }
 
 /** `outcome` is the advice, or the reason why there is none. */
-export function adviceRunOf(outcome: StoreAdvice | string): Content {
+export function adviceContentOf(outcome: StoreAdvice | string): Content {
   const title = 'advise';
   if (typeof outcome === 'string')
     return { title, properties: [decided(observed, {}, false, outcome)], notes: [] };
@@ -103,22 +107,26 @@ export function adviceRunOf(outcome: StoreAdvice | string): Content {
   );
   return {
     title,
-    properties: [decided(observed, {}, false, outcome.notSeen), ...distinct.map(failureOf)],
+    properties: [
+      // Without a conclusive check, a cluster that was read in part would count as not read at all.
+      ...(outcome.notSeen === undefined ? [] : [decided(responds, {}, false)]),
+      decided(observed, {}, false, outcome.notSeen),
+      ...distinct.map(failureOf),
+    ],
     notes: warnings.map((advice) => `Warning (${advice.rule}): ${textOf(advice)}.`),
   };
 }
 
-export function storeAdvice(outcome: StoreAdvice | string, place: Place): void {
-  store('live cluster', adviceRunOf(outcome), place);
+export function adviceRunOf(outcome: StoreAdvice | string, origin: Origin): RunReport {
+  return runOf('live cluster', adviceContentOf(outcome), origin);
 }
 
 /** Without this run, the night would be judged by its other steps alone. */
-export function storeGaps(gaps: readonly Gap[], folder: string, options: Place['options']): void {
-  if (gaps.length === 0) return;
+export function gapRunOf(gaps: readonly Gap[], options: Origin['options']): RunReport {
   const properties = gaps.map(({ title, reason }, i) =>
     inconclusive({ id: `step-${i + 1}`, title: `The night completes ${title}` }, {}, reason),
   );
   const content = { title: listed(gaps.map(({ title }) => title)), properties, notes: [] };
   const invocation = { name: 'nightly', operands: [], options: [] };
-  store('job', content, { folder, startedAt: new Date(), invocation, options });
+  return runOf('job', content, { startedAt: new Date(), invocation, options });
 }

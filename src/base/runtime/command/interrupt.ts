@@ -7,6 +7,9 @@ import { exitCodes } from './exitCodes';
 import { outputClosed } from './brokenPipe';
 import { ProgressLine } from './progress';
 
+/** The signals that stop a scheduled job. SIGHUP comes when its terminal or session ends. */
+export const stopSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+
 export interface Interrupt extends Disposable {
   readonly signal: AbortSignal;
 }

@@ -8,6 +8,7 @@ import { excuseOf, nightlyFindings } from '../../../../../reports/nights/finding
 import { nightsOf } from '../../../../../reports/nights/nights';
 import type { Excuse } from '../../../../../reports/result/excuses';
 import { storedRuns } from '../../../../../reports/result/storedRuns';
+import { locker } from '../../../nightly/lock';
 import { stepRunner } from '../../../nightly/night';
 import { buildProgram } from '../../../program';
 import { surroundings } from '../../../runPreset';
@@ -80,6 +81,7 @@ export class Workplace implements Disposable {
   async crucible(line: string, target?: FakeBuild, baseline?: FakeBuild): Promise<number> {
     const real = { ...surroundings };
     const { runCommand } = stepRunner;
+    const realLocker = { ...locker };
     const home = process.cwd();
     const streams = [process.stdout, process.stderr];
     const writers = streams.map((stream) => stream.write.bind(stream));
@@ -95,6 +97,7 @@ export class Workplace implements Disposable {
       await parse(words);
       return { code: Number(process.exitCode), killedBy: null, lines: [], stderr: '', seconds: 0 };
     };
+    locker.lock = () => ({ [Symbol.dispose]: () => undefined });
     this.output = '';
     for (const stream of streams) stream.write = (text: string) => Boolean((this.output += text));
     process.chdir(this.directory);
@@ -108,6 +111,7 @@ export class Workplace implements Disposable {
       streams.forEach((stream, i) => (stream.write = writers[i]!));
       Object.assign(surroundings, real);
       stepRunner.runCommand = runCommand;
+      Object.assign(locker, realLocker);
     }
   }
 
