@@ -4,7 +4,7 @@ import { bytesText, countText, durationText } from '../../src/etcd/advice/text';
 import { firstResult, sum } from '../../src/base/helpers/lists';
 import { listed } from '../../src/base/helpers/words';
 import { failed, passed, type CheckResult } from '../result/checkResults';
-import { ageProblemOf, quotaProblemOf } from '../result/drills';
+import { ageProblemOf, quotaProblemOf, quotaRemedyOf } from '../result/drills';
 import { overallVerdict } from '../result/runReport';
 import { groupByNight, type Night } from './grouping';
 import type { StoredRun } from '../result/storedRuns';
@@ -103,7 +103,7 @@ function growthProblemOf(drills: readonly StoredRun[]): string | undefined {
   return (
     `it grows by ${bytesText(bytesPerDay)} a day, and at that rate reaches its quota of ` +
     `${bytesText(quotaBytes)} in ${durationText((days * DAY_MS) / 1_000)}; ` +
-    '"crucible advise" on the live cluster shows what fills it'
+    quotaRemedyOf(drills.at(-1)!.drill!)
   );
 }
 

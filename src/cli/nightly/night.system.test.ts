@@ -43,7 +43,9 @@ describeWithEtcd('a night', () => {
     chat.close();
     expect([code, messages.length]).toEqual([1, 1]);
     const message = (JSON.parse(messages[0]!) as { text: string }).text;
-    expect(message).toMatch(/^The backup of prod from \d\d:\d\d UTC restores in [\d.]+ s\. /);
+    expect(message).toMatch(
+      /^The backup of prod from \d\d:\d\d UTC restores in [\d.]+ s, but fails /,
+    );
     expect(message).toMatch(/^• .*log-size.*"status".*Remedy: .*split "status"/m);
     expect(message).toMatch(/^Warning: a large value of 488 KiB was written 25 times/m);
     expect(message).toContain('backups/1/snapshot');

@@ -87,7 +87,7 @@ it.each<[Partial<CommandResult>, string]>([
   expect(await night('reference')).toBe(0);
 });
 
-it('an unreachable live cluster is no pass, and only advise gets its password', async () => {
+it('an unreachable live cluster is no pass, and the tests do not get its password', async () => {
   const line = 'reference --observe=127.0.0.1:1 --user=reader:Zq7Wv3-Xk9';
   expect(await night(`${line} --only=advise`, { code: 64, stderr: 'unreachable' })).toBe(2);
   expect(job.output).toContain('The live cluster could not be checked');
@@ -95,6 +95,15 @@ it('an unreachable live cluster is no pass, and only advise gets its password', 
   const passwords = job.steps.map(({ environment }) => environment!['ETCDCTL_PASSWORD']);
   expect(passwords).toEqual(['Zq7Wv3-Xk9', undefined, undefined]);
   expect(wordsOf(0)).not.toContain('Zq7Wv3');
+});
+
+it('the drill reads the observed cluster as advise does, and no other gets a login', async () => {
+  await night(`${DRILL} --observe=127.0.0.1:1 --user=reader:Zq7Wv3-Xk9 --cacert=ca.pem`);
+  expect(wordsOf(0)).toContain(' --observe=127.0.0.1:1 --user=reader --cacert=ca.pem ');
+  expect(job.steps[0]!.environment).toMatchObject({ ETCDCTL_PASSWORD: 'Zq7Wv3-Xk9' });
+  await night(`${DRILL} --user=reader:Zq7Wv3-Xk9`);
+  expect(wordsOf(0)).not.toContain('--user');
+  expect(job.steps[0]!.environment).toMatchObject({ ETCDCTL_PASSWORD: undefined });
 });
 
 it.each([

@@ -154,6 +154,7 @@ export class Night {
         'memory-limit': options.memoryLimit,
         'max-age': options.maxAge,
         'min-keys': options.minKeys,
+        ...(options.observe && { observe: options.observe, ...this.accessFlags() }),
       },
       secondsMax: this.timeLeft(settings.parts.includes('tests') ? 0.5 : 1)!,
     });

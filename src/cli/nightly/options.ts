@@ -36,7 +36,7 @@ export const nightlyFlags = {
   '--known <file>': `YAML file of known failures (default: ${KNOWN_DEFAULT}, if it exists)`,
   '--backup <path>': 'a snapshot or a folder of backups, for a recovery drill',
   '--observe <endpoints>': {
-    help: 'client addresses of a live cluster, which advise only reads',
+    help: 'client addresses of a live cluster, which advise and the drill only read',
     parse: (text: string) => endpointsIn(text).join(','),
   },
   '--metrics <urls>': "the live members' --listen-metrics-urls, one per endpoint",
