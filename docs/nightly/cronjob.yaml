@@ -3,7 +3,8 @@
 #   kubectl create secret generic etcd-nightly --from-literal WEBHOOK=https://chat.example.com/hooks/SECRET
 #   kubectl apply -f volume.yaml -f cronjob.yaml
 #   kubectl wait --for condition=Ready --timeout 5m pod etcd-nightly-files
-#   kubectl cp . etcd-nightly-files:/job && kubectl delete pod etcd-nightly-files
+#   kubectl cp . etcd-nightly-files:/job && kubectl exec etcd-nightly-files -- npm ci --prefix /job
+#   kubectl delete pod etcd-nightly-files
 #   kubectl create job --from cronjob/etcd-nightly first    # runs it now
 apiVersion: batch/v1
 kind: CronJob
@@ -18,15 +19,21 @@ spec:
       template:
         spec:
           restartPolicy: Never
+          # A night that is stopped posts at once, and then needs this time to store its results.
+          terminationGracePeriodSeconds: 90
           containers:
             - name: nightly
               image: node:22
               workingDir: /job
+              # The night must be the first process, because npx does not pass SIGTERM on to it.
               command:
                 - sh
                 - -c
-                - npm ci && exec npx --no -- crucible nightly etcd:etcd/etcd --name prod --etcd-flags "$FLAGS" --backup /backups --minutes 240
-              env: [{ name: FLAGS, value: --snapshot-count=10000 --quota-backend-bytes=8589934592 }]
+                - exec node_modules/.bin/crucible nightly etcd:etcd/etcd --name prod --etcd-flags "$FLAGS" --backup /backups --observe "$MEMBERS" --memory-limit 4GiB --minutes 240
+              env:
+                - { name: FLAGS, value: --snapshot-count=10000 --quota-backend-bytes=8589934592 }
+                # These are the client addresses of your cluster. --memory-limit is the memory of each.
+                - { name: MEMBERS, value: '10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379' }
               envFrom: [{ secretRef: { name: etcd-nightly } }] # WEBHOOK
               resources: { requests: { cpu: '2', memory: 4Gi } }
               volumeMounts:

@@ -6,6 +6,8 @@ env:
   RELEASE: https://github.com/etcd-io/etcd/releases/download/v3.6.17
   ETCD: etcd-v3.6.17-linux-amd64
   FLAGS: --snapshot-count=10000 --quota-backend-bytes=8589934592
+  # The runner must reach these client addresses of your cluster. --memory-limit is the memory of each.
+  MEMBERS: 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379
 jobs:
   etcd:
     runs-on: ubuntu-latest
@@ -31,7 +33,7 @@ jobs:
       - continue-on-error: true
         run: curl -fsSLR --max-time 1800 -o backup.db "$BACKUP_URL"
         env: { BACKUP_URL: '${{ secrets.BACKUP_URL }}' }
-      - run: npx --no -- crucible nightly "etcd:$ETCD/etcd" --name prod --etcd-flags "$FLAGS" --backup backup.db --minutes 240 >> "$GITHUB_STEP_SUMMARY"
+      - run: npx --no -- crucible nightly "etcd:$ETCD/etcd" --name prod --etcd-flags "$FLAGS" --backup backup.db --observe "$MEMBERS" --memory-limit 4GiB --minutes 240 >> "$GITHUB_STEP_SUMMARY"
         env: { WEBHOOK: '${{ secrets.WEBHOOK }}' }
       - if: always()
         uses: actions/cache/save@v5

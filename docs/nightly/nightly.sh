@@ -4,6 +4,9 @@ set -eu
 name=prod
 version=v3.6.17
 flags='--snapshot-count=10000 --auto-compaction-mode=periodic --auto-compaction-retention=1h'
+# The client addresses of your cluster, and the memory of each member.
+members=${MEMBERS:-10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379}
+memory=4GiB
 # The SHA-256 of the release's archive. If this is empty, the release's SHA256SUMS provides it.
 sha256=
 
@@ -20,7 +23,8 @@ download() (
 )
 
 case ${1:--} in -*) ;; *) BACKUP=$1 && shift ;; esac
-set -- ${BACKUP:+--backup "$BACKUP"} ${REPORT_URL:+--report-url "$REPORT_URL"} \
+set -- --observe "$members" --memory-limit "$memory" \
+  ${BACKUP:+--backup "$BACKUP"} ${REPORT_URL:+--report-url "$REPORT_URL"} \
   ${MINUTES:+--search-minutes "$MINUTES"} ${MINUTES_MAX:+--minutes "$MINUTES_MAX"} "$@"
 set -- npx --no -- crucible nightly "etcd:$etcd/etcd" --name "$name" --etcd-flags "$flags" "$@"
 if [ -x "$etcd/etcd" ] || download; then exec "$@"; fi

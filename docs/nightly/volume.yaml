@@ -1,4 +1,4 @@
-# The volume of cronjob.yaml, and a pod that holds it for ten minutes, for `kubectl cp`.
+# The volume of cronjob.yaml, and a pod that holds it for ten minutes, to install the job.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: etcd-nightly }

@@ -48,6 +48,7 @@ if (spawnSync('sh', ['-c', 'command -v curl && command -v sha256sum']).status ==
     const { call, ...result } = await runScript({ env, argv: ['a b.db', '--json'] });
     expect(result).toEqual({ code: 1, files: ['bin', ETCD] });
     expect(call).toContain(`--no|--|crucible|nightly|etcd:${ETCD}/etcd|--name|prod|`);
+    expect(call).toMatch(/\|--observe\|[\d.:,]+\|--memory-limit\|4GiB\|/);
     expect(call).toContain('|--backup|a b.db|--search-minutes|5|--json|');
   }, 60_000);
 
@@ -69,12 +70,14 @@ it.each([
   ['github.yml', /timeout-minutes: 300$/m, 300],
   ['gitlab.yml', /timeout: 3h$/m, 180],
   ['cronjob.yaml', /activeDeadlineSeconds: 18000$/m, 300],
-])('%s runs a night with a backup, and ends within its limit', async (name, limit, minutesMax) => {
+])('%s runs a whole night, and ends within its limit', async (name, limit, minutesMax) => {
   const template = templateOf(name);
   const line = /crucible (nightly .*?)(?: >|$)/m.exec(template)![1]!;
-  await parsed(line.replace('$CI_JOB_URL', 'https://ci').replaceAll('"', ''));
+  const members = /MEMBERS\W+(?:value\W+)?(\d[\d.:,]+)/.exec(template)![1]!;
+  const words = line.replace('$CI_JOB_URL', 'https://ci').replace('$MEMBERS', members);
+  await parsed(words.replaceAll('"', ''));
   expect([line, template]).toEqual([
-    expect.stringContaining('--backup'),
+    expect.stringMatching(/--backup .* --observe .* --memory-limit /),
     expect.stringMatching(limit),
   ]);
   const downloads = [...template.matchAll(/--max-time (\d+)/g)].map(
@@ -83,6 +86,10 @@ it.each([
   const minutes = Number(/--minutes (\d+)/.exec(line)![1]);
   // The rest is for the installation, the report and the cache.
   expect(minutes + sum(downloads)).toBeLessThanOrEqual(minutesMax - 15);
+});
+
+it('the night is the first process of its pod, and so gets its signals', () => {
+  expect(templateOf('cronjob.yaml')).toMatch(/- exec node_modules\/\.bin\/crucible nightly /);
 });
 
 it('the command of the pull request template has only flags that exist', () => {
