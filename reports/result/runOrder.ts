@@ -4,36 +4,41 @@
  *
  * Invariant: each night records all runs of the folder, so a run that is not recorded came later.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { writeAtomically } from '../../src/base/runtime/writeAtomically';
 
-const FILE_NAME = 'run-order.json';
+export const ORDER_FILE = 'run-order.json';
 
 /** Each list has directories of runs, oldest first. */
 export interface RunOrder {
   readonly recorded: readonly string[];
   readonly later: readonly string[];
+  /** Whether the record cannot be read, so that the clock gives the order. */
+  readonly isDamaged: boolean;
 }
 
-/** Without a readable record, as in the folders of older versions, the clock gives the order. */
-function recordIn(root: string): readonly string[] {
+/** The folders of older versions have no record. Returns undefined for a damaged one. */
+function recordIn(root: string): readonly string[] | undefined {
+  const file = join(root, ORDER_FILE);
+  if (!existsSync(file)) return [];
   try {
-    const { runs } = JSON.parse(readFileSync(join(root, FILE_NAME), 'utf8')) as { runs: string[] };
-    return [...new Set(runs)];
+    const { runs } = JSON.parse(readFileSync(file, 'utf8')) as { runs: unknown };
+    return Array.isArray(runs) ? (runs as string[]) : undefined;
   } catch {
-    return [];
+    return undefined;
   }
 }
 
 export function inRecordedOrder(root: string, directories: readonly string[]): RunOrder {
+  const record = recordIn(root);
   const rest = new Set(directories);
-  const recorded = recordIn(root).filter((path) => rest.delete(path));
+  const recorded = (record ?? []).filter((path) => rest.delete(path));
   // Paths start with a timestamp.
-  return { recorded, later: [...rest].sort() };
+  return { recorded, later: [...rest].sort(), isDamaged: record === undefined };
 }
 
 export function recordOrder(root: string, runs: readonly string[]): void {
-  writeAtomically(join(root, FILE_NAME), `${JSON.stringify({ runs }, undefined, 2)}\n`);
+  writeAtomically(join(root, ORDER_FILE), `${JSON.stringify({ runs }, undefined, 2)}\n`);
 }

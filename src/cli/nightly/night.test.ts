@@ -174,13 +174,15 @@ it('a night whose folder is in use does not run, and writes nothing there', asyn
   expect([process.exitCode, job.steps, readdirSync(`${root}/nights`)]).toEqual([2, [], []]);
 });
 
-it('a night warns of a missing lock, a damaged run, and flags that it ignores', async () => {
+it('a night warns of a missing lock, damaged files, and flags that it ignores', async () => {
   jest.spyOn(locker, 'lock').mockReturnValue({ problem: 'ENOLCK', [Symbol.dispose]: () => {} });
   job.write('nights/2099-01-01/run/result.json', '{"formatVersion": 1, "tit');
+  job.write('nights/run-order.json');
   const message = await messageOf('reference --only=tests --backup=a.db --server-name=etcd');
   expect(message.match(/(?<=^Warning: ).*/gm)).toEqual([
     'no part of this night uses --backup and --server-name',
     `${root}/nights is not locked against another night: ENOLCK`,
+    'run-order.json was damaged, so the clock has ordered the earlier runs',
     'the comparison omits 1 damaged run: 2099-01-01/run',
   ]);
   expect(process.exitCode).toBe(0);

@@ -42,6 +42,7 @@ export class NightsFolder {
   /** The runs that the folder had when it was opened. */
   earlier: StoredRuns = { runs: [], unreadable: [] };
   isOpen = false;
+  isOrderDamaged = false;
   private readonly day: string;
   private lock: FolderLock | undefined;
   /** The directories of all earlier runs, oldest first. */
@@ -72,9 +73,10 @@ export class NightsFolder {
       throw new UsageError(`--state ${path}: ${(cause as Error).message}`, { cause });
     }
     const read = this.earlier.runs.map((run) => run.path).reverse();
-    const { recorded, later } = inRecordedOrder(path, runDirectories(path));
+    const { recorded, later, isDamaged } = inRecordedOrder(path, runDirectories(path));
     const unread = [...recorded, ...later].filter((run) => !read.includes(run));
     this.order = [...unread, ...read];
+    this.isOrderDamaged = isDamaged;
     this.isOpen = true;
   }
 

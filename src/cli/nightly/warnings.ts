@@ -1,5 +1,6 @@
 /** What a night says about the input that it did not use, and about the state of its folder. */
 import { CLOCK_SKEW_SECONDS_MAX } from '../../../reports/nights/ownData';
+import { ORDER_FILE } from '../../../reports/result/runOrder';
 import { counted, listed } from '../../base/helpers/words';
 import { durationText } from '../../etcd/advice';
 import type { NightlyOptions, NightSettings } from './options';
@@ -38,6 +39,7 @@ export function folderWarnings(folder: NightsFolder): readonly string[] {
       `${folder.path} is not locked against another night: ${lockProblem}`,
     behindSeconds > CLOCK_SKEW_SECONDS_MAX &&
       `the clock is ${durationText(behindSeconds)} behind that of the previous night`,
+    folder.isOrderDamaged && `${ORDER_FILE} was damaged, so the clock has ordered the earlier runs`,
     paths.length > 0 &&
       `the comparison omits ${counted(paths.length, 'damaged run')}: ${listed(paths, 3)}`,
   ];
