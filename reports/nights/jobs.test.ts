@@ -197,6 +197,13 @@ it.each<[Drill, string]>([
   expect([verdict, message]).toEqual(['ok', expect.stringContaining(text)]);
 });
 
+it('a forecast that has failed its check is not repeated as a warning', () => {
+  const rewritten = { valueBytes: 2 * MIB, writes: 250, share: 0.5, logEntries: 5_120 };
+  const result = { ...loss, id: 'drill-log-memory' };
+  const { verdict, message } = lastNightOf(drillOf(1, { rewritten, result }));
+  expect([verdict, message]).toEqual(['fail', expect.not.stringContaining('Warning')]);
+});
+
 it('the grid of the page counts findings, as the headline does', () => {
   const { page } = lastNightOf(testOf(1, '--a', loss, { ...loss, id: 'kill/cases' }));
   expect(page).toMatch(/<h1>1 new finding[^]*<li class="new"><a [^>]*>1<\/a>/);

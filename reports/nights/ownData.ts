@@ -1,7 +1,7 @@
 /** What a night says about the operator's own backup and live cluster, before anything else. */
 import { counted } from '../../src/base/helpers/words';
 import { durationText } from '../../src/etcd/advice/text';
-import { isFailedRestore } from '../result/checkNames';
+import { checkIdOf, isFailedRestore } from '../result/checkNames';
 import { backupLine, drillLines, drillWarnings, isDrill, isOfOwnData } from '../result/drills';
 import { overallVerdict } from '../result/runReport';
 import type { StoredRun } from '../result/storedRuns';
@@ -53,8 +53,14 @@ export function ownDataSentences(all: Nights): readonly string[] {
 }
 
 /** The drill takes the age of a file from the future as 0, and so passes `backup-age`. */
-function warningsOfDrill({ drill, backup, startedAt, seconds }: StoredRun): readonly string[] {
-  const warnings = drill ? drillWarnings(drill) : [];
+function warningsOfDrill(run: StoredRun): readonly string[] {
+  const { drill, backup, startedAt, seconds, properties } = run;
+  // A forecast that has failed its check is already in the message, as a finding.
+  const isLogFinding = properties.some(
+    (one) => one.verdict === 'fail' && checkIdOf(one) === 'drill-log-memory',
+  );
+  const figures = drill && isLogFinding ? { ...drill, rewritten: undefined } : drill;
+  const warnings = figures ? drillWarnings(figures) : [];
   if (backup?.ageSeconds !== 0) return warnings;
   const aheadSeconds = (Date.parse(backup.modifiedAt) - Date.parse(startedAt)) / 1_000 - seconds;
   if (aheadSeconds < CLOCK_SKEW_SECONDS_MAX) return warnings;

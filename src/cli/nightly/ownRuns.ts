@@ -86,7 +86,7 @@ function failureOf(advice: SharedAdvice): CheckResult {
     title: `The live cluster passes the rule ${rule}`,
     failureTitle: isAboutMemory(advice)
       ? `A live member is running out of memory (${rule})`
-      : `The live cluster exceeds a limit (${rule})`,
+      : `The live cluster has a problem (${rule})`,
     category: isAboutMemory(advice) ? 'resources' : 'outage',
     evidence: {},
   });
