@@ -116,6 +116,11 @@ export interface Tested extends Outcome {
 
 export const silence: Progress = { update: () => undefined, line: () => undefined };
 
+/** The group of short tests has the id `situations`, which says nothing to a new user. */
+function withGroupLabel(line: string): string {
+  return line.replace(/^situations:/, 'short tests:');
+}
+
 /** After an interrupt or at the deadline, the outcomes have the results so far. */
 export async function runTests(
   { tests, partsWithin, shrinkSeconds, isSerial = false }: Schedule,
@@ -131,9 +136,9 @@ export async function runTests(
     isSerial: isSerial || build.choice.kind === 'endpoints',
     signal: settings.signal,
     machine,
-    onProgress: progress.update,
+    onProgress: (text, parts) => progress.update(text, parts.map(withGroupLabel)),
     onPartEnd: (part, seconds) => {
-      if (!isSerial) progress.line(`${part}: done at ${Math.round(seconds)} s`);
+      if (!isSerial) progress.line(withGroupLabel(`${part}: done at ${Math.round(seconds)} s`));
     },
   });
   const session: Session = {

@@ -128,7 +128,8 @@ export function changesHeading({ baseline, target }: Changes): string {
 
 export function describeRecord({ facts, varying, skipped, cachedParts }: RecordSummary): string {
   const skippedCount = sum(skipped.map(({ count }) => count));
-  const compared = `Compared ${counted(facts, 'fact')}, of which ${varying} varied within a build`;
+  const observations = counted(facts, 'observation');
+  const compared = `Compared ${observations}, of which ${varying} varied within a build`;
   const source = cachedParts ? "; the baseline's record was cached" : '';
   return `${compared}, and left out ${skippedCount}${source}`;
 }

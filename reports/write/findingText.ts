@@ -38,7 +38,10 @@ export function upgradeLines(causes: readonly RootCause[], target: TestedStore):
 
 /** Describes where and when the finding was observed, and how many failed checks it explains. */
 function describeOccurrence({ places, when, properties, symptoms }: RootCause): string {
-  const [firstPlace, ...otherPlaces] = places;
+  // The checks named `baseline/...` fail on the target, so "in baseline" would read as an old bug.
+  const [firstPlace, ...otherPlaces] = places.map((place) =>
+    place === 'baseline' ? 'the comparison of the builds' : place,
+  );
   const count = properties.length + symptoms.length;
   const row = symptoms.find((one) => placeOf(one) === 'api')?.finding?.row;
   return [

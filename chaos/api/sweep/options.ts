@@ -27,7 +27,7 @@ export interface SweepOptions {
   readonly check?: () => unknown;
   /** Parts of paths, or patterns, of files that get no fault and lose no change. */
   readonly exclude?: readonly (string | RegExp)[];
-  /** How often to visit each point; later rounds lose random changes. Default 1. */
+  /** How often to test each point; later rounds lose random changes. Default 1. */
   readonly rounds?: number;
   /** The most faults to inject. Default: no limit. */
   readonly visitsMax?: number;
@@ -35,7 +35,7 @@ export interface SweepOptions {
   readonly limitMs?: number;
   /** How many failures to collect; after each, the store starts again without data. Default 1. */
   readonly failuresMax?: number;
-  /** Path of a file that records the passed visits, so that the next run continues from there. */
+  /** Path of a file that records which faults passed, so that the next run continues from there. */
   readonly resume?: string;
   /** Injects only these faults, in order, as the message of a failure names them. */
   readonly only?: readonly string[];

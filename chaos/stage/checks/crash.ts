@@ -15,7 +15,7 @@ import type {
   RunningCluster,
   UnexpectedExit,
 } from '../../cluster/targets/target';
-import { lastLine, panicOf, SURVIVAL } from '../../cluster/targets/logs/exitReason';
+import { isToolReport, lastLine, panicOf, SURVIVAL } from '../../cluster/targets/logs/exitReason';
 
 /** Returns the unexpected exits of a cluster, followed by the panics that members survived. */
 export function crashesIn(cluster: RunningCluster): readonly UnexpectedExit[] {
@@ -91,6 +91,12 @@ export function describeCrash(crash: Crash): string {
   return `${summary}: ${withoutSecrets(reason)}${name === undefined ? '' : `, in ${name}`}`;
 }
 
+function titleOf({ hasSurvived, reason = '' }: Crash): string {
+  if (!hasSurvived) return findingKinds.crash.failureTitle;
+  const isRace = isToolReport(reason) && /data race/i.test(reason);
+  return isRace ? 'A member has a data race' : 'A member logged an internal error';
+}
+
 /** Builds the finding for a crash. `context` is a stable name of the check or the request. */
 export function crashFinding(
   crash: Crash,
@@ -99,9 +105,7 @@ export function crashFinding(
 ): Finding {
   const { function: name, line } = crash;
   const location = name ?? line;
-  const title = crash.hasSurvived
-    ? 'A member logged an internal error'
-    : findingKinds.crash.failureTitle;
+  const title = titleOf(crash);
   const [signature, formerSignature] = [crashSignature(crash, context), formerSignatureOf(crash)];
   return findingOf(findingKinds.crash, {
     signature,

@@ -95,7 +95,7 @@ function whyMostlyLeftOut(
   const total = countOf([...stored.values()]);
   const used = countOf([...recorded.values()].map((pair) => pair?.[0]));
   if (2 * used >= total) return undefined;
-  return `only ${used} of the ${total} stored facts can be compared; use --update-known`;
+  return `only ${used} of the ${total} stored observations can be compared; use --update-known`;
 }
 
 function topicOf({ fact, cause, direction, field }: Difference): string {

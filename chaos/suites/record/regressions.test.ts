@@ -32,6 +32,20 @@ it.each<[Fact['kind'], string, Seen, Seen]>([
     expect((await compare(baseline, now!)).findings).toMatchObject([{ outcome: 'regression' }]);
 });
 
+it.each([
+  [
+    ['http.errorNames', 'code, error, message', 'code, message'],
+    'Other changes: Put no longer returns the JSON field "error" in errors',
+  ],
+  [
+    ['http.namesBeyondSchema', 'a', 'a, b, c'],
+    `Regressions: Put now returns the JSON fields "b" and "c" beyond the API's schema`,
+  ],
+])("a title names the gateway's fields that have changed: %j", async ([field, was, is], title) => {
+  const build = (names: string) => always(call('Put', { [field!]: names }));
+  expect((await compare(build(was!), build(is!))).lines).toEqual([title]);
+});
+
 it('a change of data does not hide a neutral change of a field with the same name', async () => {
   const build = (version: string) =>
     always(call('Status', { version }), call('Range', { 'kvs.version': version }));

@@ -6,7 +6,7 @@ import type { ActivityName } from '../../plans/format/ledgerSteps';
 import { activities } from '../../plans/ledger/activities';
 import { callers } from './calls/settings';
 import { isOfOutcome, wayOf, type Difference } from './differences';
-import type { Fact } from './facts';
+import type { Fact, Seen } from './facts';
 import { nameOfCounter } from './parts/counters';
 import { FILES_LEFT } from './parts/fileCalls';
 import { DEPRECATED, UNLISTED } from './parts/flags';
@@ -68,6 +68,23 @@ function requirementOf(group: Group): string | undefined {
     : undefined;
 }
 
+/** These fields list names in the JSON of the gateway. Each says where those names occur. */
+const nameLists: Readonly<Record<string, string>> = {
+  'http.errorNames': 'in errors',
+  'http.namesBeyondSchema': "beyond the API's schema",
+};
+
+/** Words a change of such a list by the names that it has lost, or else gained. */
+function namesPredicateOf({ fact, before, field }: Difference, verb: string): string {
+  const namesIn = (seen: Seen): readonly string[] => seen[field]?.split(', ') ?? [];
+  const [was, is] = [namesIn(before), namesIn(fact.seen)];
+  const lost = was.filter((name) => !is.includes(name));
+  const names = lost.length > 0 ? lost : is.filter((name) => !was.includes(name));
+  const quoted = names.map((name) => `"${name}"`);
+  const fields = `the JSON ${plural(names.length, 'field')} ${listed(quoted, NAMES_MAX)}`;
+  return `${lost.length > 0 ? 'no longer' : 'now'} ${verb} ${fields} ${nameLists[field]}`;
+}
+
 /** Completes a sentence whose subject is the first call of a group, or `count` calls like it. */
 function predicateOf(group: Group, count = 1): string {
   const [first] = group;
@@ -77,6 +94,7 @@ function predicateOf(group: Group, count = 1): string {
   const [was, is] = [before['outcome'], fact.seen['outcome']];
   const [, domain] = field.split('after.');
   if (domain) return sentence(`${verb('has', 'have')} another effect on the ${domain}`);
+  if (field in nameLists) return sentence(namesPredicateOf(first, verb('returns')));
   if (!isOfOutcome(first)) {
     const [from, to] = [before[field], fact.seen[field]];
     if (from === undefined || to === undefined)

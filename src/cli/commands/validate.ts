@@ -130,7 +130,7 @@ async function run(_: unknown, options: Options): Promise<void> {
   );
   if (hasChanged && !options.json)
     printWarning(
-      '--html FILE shows the facts of each change. --known FILE --update-known accepts them.',
+      '--html FILE shows the details of each change. --known FILE --update-known accepts them.',
     );
   const verdict = overallVerdict(report.properties);
   if (verdict === 'unknown' && !signal.aborted)

@@ -28,7 +28,7 @@ import { allowHelp } from '../verify/liveCluster';
 import { chaosInvocationOf, runChaos, scenarioFlags } from './chaos';
 
 const helpSections = [
-  paragraph(`Parts: ${partNames.join(', ')}. Workloads: ${workloadNames.join(', ')}.`),
+  paragraph(`Groups: ${partNames.join(', ')}. Workloads: ${workloadNames.join(', ')}.`),
   examples(
     ['A first verdict; needs only Node.js', 'crucible verify --quick'],
     ['Three members of the etcd on PATH, for longer', 'crucible verify etcd --minutes 10'],
@@ -55,7 +55,7 @@ const optionGroups = {
   'Common options':
     '--target --endpoints --quick --minutes --only --list --profile --known --update-known ' +
     '--baseline --seed --json',
-  'Work of each part':
+  'Work of each group':
     '--cases --simulation-seconds --seeds --request-seconds --situation-seconds --seconds ' +
     '--clients --apiserver',
 };

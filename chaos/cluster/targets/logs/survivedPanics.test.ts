@@ -12,11 +12,15 @@ beforeEach(() => (jest.useFakeTimers(), writeFileSync(file, '')));
 afterEach(() => jest.useRealTimers());
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function signaturesAfter(log: string, reader = new SurvivedPanics('m1', file, () => false)) {
+function findingsAfter(log: string, reader = new SurvivedPanics('m1', file, () => false)) {
   appendFileSync(file, log);
   reader.poll();
   jest.advanceTimersByTime(SETTLE_MS);
-  return reader.poll().map((panic) => crashFinding(crashOf(panic), 'alive').formerSignature);
+  return reader.poll().map((panic) => crashFinding(crashOf(panic), 'alive'));
+}
+
+function signaturesAfter(log: string, reader?: SurvivedPanics) {
+  return findingsAfter(log, reader).map(({ formerSignature }) => formerSignature);
 }
 
 const rust = (line: number) =>
@@ -39,6 +43,17 @@ it.each([
   ['a.c:3:44: runtime error: signed integer overflow\n', 'crash:a.c:3'],
 ])('a report is named after its place in the source: %#', (log, signature) => {
   expect(signaturesAfter(`started\n${log}serving\n`)).toEqual([signature]);
+});
+
+it.each([
+  [race(write, read), 'A member has a data race in main.(*s).inc'],
+  [
+    'SUMMARY: ThreadSanitizer: data race /src/db.cc:8:3 in put\n',
+    'A member has a data race in put',
+  ],
+  [rust(1), 'A member logged an internal error in kv.rs:1'],
+])('the title calls a data race by its name: %#', (log, title) => {
+  expect(findingsAfter(`started\n${log}serving\n`)).toMatchObject([{ title }]);
 });
 
 it('ordinary errors and quoted requests are no defect', () => {
