@@ -1,6 +1,4 @@
-/** Known pitfalls of other Raft implementations. src/reference/raft/README.md lists them all. */
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+/** Known pitfalls of other Raft implementations. knownPitfalls.test.ts lists them all. */
 import { emptyConf, emptyMessage, type Message } from '../../src/reference/raft';
 import { asciiBytes, change, RaftGroup } from '../../src/simulator/smallScope/group';
 
@@ -164,23 +162,4 @@ test('a late response to an earlier pre-vote does not start an election', () => 
   expect(candidate).toMatchObject(preCandidate);
   candidate.step(emptyMessage('preVoteResponse', 2, 1, 5));
   expect(candidate).toMatchObject({ role: 'candidate', term: 5 });
-});
-
-describe('the table of pitfalls in the Raft README', () => {
-  const root = resolve(__dirname, '../..');
-  const readme = readFileSync(resolve(root, 'src/reference/raft/README.md'), 'utf8');
-  const rows = [...readme.matchAll(/^\| (\d+) +\|.*\| `([^`]+)`: ([^|]+?) +\|$/gm)];
-
-  test('has a row for each of the 17 pitfalls', () => {
-    const numbers = new Set(rows.map(([, number]) => Number(number)));
-    expect([...numbers]).toEqual(Array.from({ length: 17 }, (_, i) => i + 1));
-  });
-
-  test.each(rows.map(([, number, file, titles]) => [number!, file!, titles!] as const))(
-    'cites existing test titles for pitfall: %s, in %s',
-    (_, file, titles) => {
-      const text = readFileSync(resolve(root, file), 'utf8');
-      for (const title of titles.split('; ')) expect(text).toContain(`'${title}'`);
-    },
-  );
 });

@@ -58,13 +58,19 @@ import { withAftermathChecks } from '../fixed/resources/aftermath';
 import { checkOf, signaturesOf, type Situation } from './situation';
 import type { SituationFailure } from './situationRun';
 
-/** The field `situation` of a plan file. CONTRIBUTING.md describes it. */
+/** The field `situation` of a plan file. */
 interface Header extends Omit<Situation, 'name' | 'run'> {
+  /** The failures that the test is about, by symptom, kind or category. Default: all. */
   readonly symptoms?: Readonly<Record<string, Label>>;
+  /** The counts that a pass needs. */
   readonly evidence?: readonly (keyof CaseResult['counts'])[];
+  /** An event that a correct store need not cause. A pass without it says so. */
   readonly event?: keyof typeof optionalEvents;
+  /** Whether to check the watch gauges at the end. */
   readonly checksLeaks?: boolean;
+  /** Adds the test `proxy-NAME`, which runs through etcd's gRPC proxy. */
   readonly hasProxyVariant?: boolean;
+  /** Allows the store to compact by itself. */
   readonly mayCompact?: boolean;
 }
 

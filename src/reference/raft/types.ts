@@ -2,7 +2,8 @@
  * The types of the Raft core: plain immutable records, shared by reference.
  *
  * Indices and terms are plain numbers (exact up to 2^53). Index 0 and term 0 mean "before the first
- * entry". Entries are never copied: the log and messages share the same objects.
+ * entry". Entries are never copied: the log and messages share the same objects. For speed, terms
+ * and indices must stay V8 small integers; `node --log-maps --log-ic` shows where they do not.
  */
 
 /** A member id: a positive safe integer. 0 means no member. */
@@ -91,6 +92,7 @@ export interface Message {
   readonly logTerm: Term;
   readonly index: Index;
   readonly entries: readonly Entry[];
+  /** In a heartbeat, at most the match index. A removed voter adds it to its vote response. */
   readonly commit: Index;
   readonly reject: boolean;
   /** On a rejected append: the largest index that may still match (its term is `logTerm`). */

@@ -7,6 +7,13 @@
 import { keyOf, type Seen, type StoredFact, type StoredPart } from '../facts';
 
 export const formats = ['raft-crucible record 1', 'raft-crucible record 2'];
+/**
+ * - `plain`: the same form without conditions.
+ * - `ordinary`: the ordinary request under the same conditions.
+ * - `usual`: a success with a complete header, at revision 6.
+ * - `none`: no fields.
+ * - `more`: the line continues the fields of the same response.
+ */
 export const namedBases = ['plain', 'ordinary', 'usual', 'none', 'more'] as const;
 
 export type Texts = readonly string[];
