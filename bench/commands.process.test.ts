@@ -58,8 +58,8 @@ it.each([
   expect(status).not.toBe(0);
 });
 
-it('the README gives the result on public bugs beside the one on mutants', () => {
+it('the README gives the results on harder bugs beside the one on mutants', () => {
   const readme = readFileSync(join(ROOT, 'README.md'), 'utf8').replaceAll(/\s+/g, ' ');
-  expect(readme).toContain('catch 28 of them');
-  expect(readme).toContain('one of eight');
+  expect(readme).toContain('28 of 33');
+  expect(readme).toContain('4 of 10 planted hangs');
 });
