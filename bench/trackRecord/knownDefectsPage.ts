@@ -177,10 +177,8 @@ export function knownDefectsPage(record: Releases): string {
       'all [accepted plans](../ci/what-changed.md#accepted-plans) of the defect do, the build ' +
       'lacks the defect. That run attributes no finding to it, and its entry in `known.yaml` ' +
       'accepts nothing.',
-    'A default `crucible verify` run includes the [short tests](checks.md#short-tests), most of ' +
-      'which were written for one of these defects. The defects that only a long test finds ' +
-      'need `crucible chaos`. The check `generated-cases` belongs to the ' +
-      '[generated tests](../ci/explore.md).',
+    'Most [short tests](checks.md#short-tests) were written for one of these defects. The check ' +
+      '`generated-cases` belongs to the [generated tests](../ci/explore.md).',
     legend,
     '## etcd',
     `The status is current as of etcd ${listed(newestReleases)}.`,

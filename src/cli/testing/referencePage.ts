@@ -1,8 +1,7 @@
 /** Generates docs/reference/cli.md: an index of the commands, and what their help leaves out. */
 import type { Command } from 'commander';
-import { capitalized } from '../../base/helpers/words';
 import { exitCodes } from '../../base/runtime/command/exitCodes';
-import { code, codeList, page, table } from '../../testing/reference/markdown';
+import { codeList, page, table } from '../../testing/reference/markdown';
 import { commands } from '../commands/registry';
 import { buildProgram } from '../program';
 
@@ -62,12 +61,7 @@ export function leafCommands(name: string): readonly Command[] {
 }
 
 export function referencePage(): string {
-  const rows = commands
-    .flatMap(({ name }) => leafCommands(name))
-    .map((command) => [
-      code(`${nameOf(command)} ${command.usage()}`),
-      `${capitalized(command.description())}.`,
-    ]);
+  const names = commands.flatMap(({ name }) => leafCommands(name)).map(nameOf);
   const codes = Object.entries(exitCodeMeanings).map(([name, meaning]) => [
     String(exitCodes[name as keyof typeof exitCodes]),
     meaning,
@@ -77,8 +71,8 @@ export function referencePage(): string {
     effect,
   ]);
   return page('Command line', 'src/cli/help', [
+    `\`crucible --help\` describes the commands: ${codeList(names)}.`,
     INTRODUCTION,
-    table(['Command', 'Purpose'], rows),
     '## Exit codes',
     table(['Code', 'Meaning'], codes),
     '`validate`, `advise` and `rehearse` explain in their `--help` what counts as a failure. ' +

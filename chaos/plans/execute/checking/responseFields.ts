@@ -1,6 +1,6 @@
 /**
  * How each field of each response is checked. The types come from the protobuf definitions, so a
- * new field or RPC does not compile until it has an entry. See docs/internals/response-fields.md.
+ * new field or RPC does not compile until it has an entry.
  */
 import * as api from '../../../../src/api';
 import type { Limits } from '../../format/flags';
