@@ -1,4 +1,4 @@
-/** A night continues the folder that an earlier version has stored, and changes none of its runs. */
+/** A night continues the folder of an earlier version, and changes none of its runs. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
