@@ -50,7 +50,7 @@ export { isSentByKubernetes } from './etcd/kubernetesRequests';
 export { findingKinds } from './findingKinds';
 export { checkAgreement } from './rules/agreement';
 export { checkFencing } from './rules/fencing';
-export { Replay, replayOf } from './rules/replay';
+export { Replay, replayOf } from './etcd/replay';
 export type { RuleResult, Violation } from './rules/rule';
 export { checkWatches } from './rules/watch';
 export { LoggedChanges } from './rules/loggedChanges';
@@ -69,8 +69,8 @@ export type {
   SearchRequest,
   StricterResult,
 } from './judge/judge';
-export { JudgeOptionsError } from './judge/options';
-export type { JudgeOptions } from './judge/options';
+export { JudgeOptionsError } from './rules/judgeOptions';
+export type { JudgeOptions } from './rules/judgeOptions';
 export { lease } from './etcd/lease';
 export { counterexamples, explainFailure } from './explain/counterexample';
 export type { Counterexample, CounterexampleOptions } from './explain/counterexample';

@@ -10,7 +10,7 @@ import type { Operation } from '../../src/history';
 import { describeOperation, describeState } from '../checker/explain';
 import { partitionHistory } from '../checker/partitions';
 import type { Model } from '../model';
-import { stateText } from './stateText';
+import { stateText } from '../checker/stateText';
 
 export interface CheckModelOptions {
   /** Maximum number of states explored per partition. Default 200. */

@@ -7,7 +7,7 @@
 import type { Operation } from '../../src/history';
 import type { Model } from '../model';
 import { ModelError } from '../modelError';
-import { stateText } from './stateText';
+import { stateText } from '../checker/stateText';
 
 /** Whether the state is neither a boolean nor null or undefined. */
 function isNonBooleanValue(state: unknown): boolean {

@@ -6,7 +6,7 @@
  * also stores its parent and the step from there. Size: 16 bytes, plus 8 per 32 open operations.
  */
 
-import { mix } from '../authoring/stateHash';
+import { mix } from './stateHash';
 
 const HEADER_WORDS = 4;
 const INITIAL_ENTRIES = 64;

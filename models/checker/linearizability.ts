@@ -7,7 +7,7 @@
  */
 
 import type { History, Operation } from '../../src/history';
-import { decideWithInferredLabels } from '../authoring/inferredLabels';
+import { decideWithInferredLabels } from './inferredLabels';
 import type { Model } from '../model';
 import { Budget, type BudgetOptions, type SearchLimit } from './budget';
 import type { Decision, Explanation, Partition } from './decider';

@@ -6,7 +6,7 @@
  */
 
 import type { Model } from '../model';
-import { isSameState, StateHasher } from '../authoring/stateHash';
+import { isSameState, StateHasher } from './stateHash';
 
 /** Estimated overhead per state: table entries, object headers and the id. */
 const STATE_BYTES = 160;

@@ -31,7 +31,7 @@ import { describeEtcdState, EtcdReplica, isSerializable, checkResponse } from '.
 import { EtcdGapReplica } from './etcdGapReplica';
 import { inferInitialContents, type EtcdInitialContents } from './etcdInitialContents';
 import { commit, initialState, txnOf, type EtcdState, type Version } from './etcdStore';
-import { orderOfChanges } from '../rules/replay';
+import { orderOfChanges } from './replay';
 import { labelByResponse, type Effect, type Model } from '../model';
 import { ModelError } from '../modelError';
 import { revisionsDecider } from '../revisions/revisions';

@@ -11,7 +11,7 @@ import type { NameOf } from '../deciders';
 import { abbreviatedJson } from '../objects/elements';
 import type { Model } from '../model';
 import { ModelError } from '../modelError';
-import { amountOf, isLess, isSameAmount, sumOf, type Amount } from './amounts';
+import { amountOf, isLess, isSameAmount, sumOf, type Amount } from '../objects/amounts';
 import { criterionModel, type InconclusiveResult } from './criterion';
 
 export interface BankOptions {

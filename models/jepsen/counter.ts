@@ -12,7 +12,7 @@ import type { Conflict } from '../checker/conflict';
 import { countWhile } from '../../src/base/helpers/countWhile';
 import type { Model } from '../model';
 import { ModelError } from '../modelError';
-import { amountOf, isLess, isSameAmount, sumOf, type Amount } from './amounts';
+import { amountOf, isLess, isSameAmount, sumOf, type Amount } from '../objects/amounts';
 import { criterionModel, type InconclusiveResult } from './criterion';
 
 export interface CounterOptions {

@@ -7,7 +7,7 @@ import type { Suspect } from '../rules/causes/defect';
 import { findMalformed, type ResponseShapes } from '../rules/responseShape';
 import { runRules } from '../rules/rules';
 import { ruleInputOf } from '../rules/subject';
-import { JudgeOptionsError, parseJudgeOptions } from './options';
+import { JudgeOptionsError, parseJudgeOptions } from '../rules/judgeOptions';
 
 /** A model that was selected for a history. */
 export interface SelectedModel {

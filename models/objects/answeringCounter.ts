@@ -6,7 +6,7 @@
  */
 
 import { formatValue, type Operation } from '../../src/history';
-import { amountOf, isSameAmount, sumOf, type Amount } from '../jepsen/amounts';
+import { amountOf, isSameAmount, sumOf, type Amount } from './amounts';
 import type { Effect, Model } from '../model';
 import { ModelError } from '../modelError';
 

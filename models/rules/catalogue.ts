@@ -11,7 +11,7 @@ import { checkKubernetes } from './kubernetes';
 import { checkAttached, checkLeases, type LeaseRuleOptions } from './leases';
 import { checkLeasesExist } from './leasesExist';
 import { checkMembership } from './membership';
-import type { Replay } from './replay';
+import type { Replay } from '../etcd/replay';
 import { checkResponseShapes } from './responseShape';
 import { checkClusterRevisions, checkHeaders, checkRevisions } from './revisions';
 import { blame, defineRule, ruleResult, type RuleResult } from './rule';

@@ -2,7 +2,7 @@
 import type { Operation } from '../../src/history';
 import { watchPods, podKv, list, pod, results } from './kubernetes/testing';
 import { checkAttached, checkLeases } from './leases';
-import { Replay } from './replay';
+import { Replay } from '../etcd/replay';
 import type { RuleResult } from './rule';
 import { checkSerializable } from './serializable';
 import { operation, put, response, watch } from './testing';

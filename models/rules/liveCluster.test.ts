@@ -3,7 +3,7 @@ import type { History, Operation, WatchLog } from '../../src/history';
 import { checkDurability } from './durability';
 import { checkFencing } from './fencing';
 import { checkAttached, checkLeases } from './leases';
-import { Replay } from './replay';
+import { Replay } from '../etcd/replay';
 import { checkHeaders, checkRevisions } from './revisions';
 import { checkEtcdRules } from './rules';
 import { checkSerializable } from './serializable';

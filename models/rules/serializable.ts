@@ -18,7 +18,7 @@ import {
 import { causeOfKind, type FindingKind } from '../check';
 import { writerOf } from './durability';
 import { isFiltered, isSorted, selectedKeys } from './rangeOptions';
-import type { Replay, ReplayedValue } from './replay';
+import type { Replay, ReplayedValue } from '../etcd/replay';
 import { blame, defineRule, opName, ruleResult, type RuleResult, type Violation } from './rule';
 import { describeHistory } from './watchLines';
 import { findingKinds } from '../findingKinds';

@@ -3,7 +3,7 @@
 import type { History } from '../../src/history';
 import type { FencingOptions } from './fencing';
 import type { LeaseRuleOptions } from './leases';
-import { replayOf, type Replay } from './replay';
+import { replayOf, type Replay } from '../etcd/replay';
 import { findMalformed, withoutMalformed, type ResponseShapes } from './responseShape';
 import type { WatchRuleOptions } from './watchHistory';
 

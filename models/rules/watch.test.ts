@@ -1,6 +1,6 @@
 import { prefixEnd, type WatchEvent, type WatchLog, type WatchResponse } from '../../src/history';
 import { missingPrevious } from './missingPrevious';
-import { Replay, replayOf } from './replay';
+import { Replay, replayOf } from '../etcd/replay';
 import { violationsOf } from './rule';
 import { checkSerializable } from './serializable';
 import { violationMessages, deletion, operation, progress, put, response, watch } from './testing';

@@ -12,7 +12,7 @@ import { countWhile } from '../../src/base/helpers/countWhile';
 import { findingKinds } from '../findingKinds';
 import { getOrInsert } from '../lookups';
 import { writerOf } from './durability';
-import type { Replay } from './replay';
+import type { Replay } from '../etcd/replay';
 import {
   causeKeyOf,
   defineRule,

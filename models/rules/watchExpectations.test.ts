@@ -1,5 +1,5 @@
 import type { WatchEvent, WatchLog, WatchResponse } from '../../src/history';
-import { Replay } from './replay';
+import { Replay } from '../etcd/replay';
 import { checkEtcdRules } from './rules';
 import { missedBy } from './watchExpectations';
 

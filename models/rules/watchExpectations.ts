@@ -1,7 +1,7 @@
 /** Determines which of the store's changes a watch should have delivered. */
 
 import { covers, type WatchEvent, type WatchLog } from '../../src/history';
-import type { Replay, ReplayedEvent } from './replay';
+import type { Replay, ReplayedEvent } from '../etcd/replay';
 
 /** The log of an open watch still grows, so an entry says how many responses it covers. */
 const eventCache = new WeakMap<WatchLog, { responses: number; events: readonly WatchEvent[] }>();

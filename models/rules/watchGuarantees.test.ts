@@ -1,6 +1,6 @@
 /** Checks of watches against acknowledged changes, compactions and the end of the run. */
 import type { WatchLog } from '../../src/history';
-import { Replay } from './replay';
+import { Replay } from '../etcd/replay';
 import { deletion, operation, put, response, watch } from './testing';
 import { checkWatches } from './watch';
 import { checkWatchComplete, checkWatchLive, checkCompactedWatch } from './watchGuarantees';

@@ -20,7 +20,7 @@ import {
 } from '../../src/history';
 import { attemptsOf } from './causes/observations';
 import { acknowledgedChangesOf, writerOf } from './durability';
-import type { Replay, ReplayedEvent } from './replay';
+import type { Replay, ReplayedEvent } from '../etcd/replay';
 import {
   blame,
   checkEach,

@@ -5,7 +5,7 @@ import type { Operation, WatchEvent, WatchLog, WatchResponse } from '../../src/h
 import { causeOfKind, type FindingKind } from '../check';
 import { findingKinds } from '../findingKinds';
 import { missingPrevious, traitsOfWatchLog } from './missingPrevious';
-import type { Replay, ReplayedEvent } from './replay';
+import type { Replay, ReplayedEvent } from '../etcd/replay';
 import {
   deliveredUpTo,
   eventName,

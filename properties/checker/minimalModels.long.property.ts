@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import { checkLinearizable, ILLEGAL, register, type Model } from '../../models';
-import { isSameState, StateHasher } from '../../models/authoring/stateHash';
-import { stateText } from '../../models/authoring/stateText';
+import { isSameState, StateHasher } from '../../models/checker/stateHash';
+import { stateText } from '../../models/checker/stateText';
 import type { Operation } from '../../src/history';
 import { expectAgreementOn } from './agreement';
 import { clientHistory } from './clientHistories';

@@ -7,7 +7,7 @@ import {
   toKvCompare,
   toStoreKey,
   toRangeRequest,
-} from '../../src/simulator/clients/commands';
+} from '../../src/simulator/plan/commands';
 
 export const keys = drawn.keys.map(toStoreKey);
 export const rangeEnds = drawn.rangeEnds.map(toStoreKey);

@@ -13,7 +13,7 @@ import {
 } from '../../src/history';
 import { KvError } from '../../src/reference/kv';
 import type * as kv from '../../src/reference/kv';
-import { toStoreKey, bytesToText, textOfKey } from '../../src/simulator/clients/commands';
+import { toStoreKey, bytesToText, textOfKey } from '../../src/simulator/plan/commands';
 
 type ClientCommand = Exclude<kv.KeyCommand, { kind: 'leaseCheckpoint' }>;
 

@@ -12,7 +12,7 @@ import {
   ROOT_ROLE,
   type UserPermissions,
 } from '../../models/etcd/permissions';
-import { toCommand } from '../../src/simulator/clients/commands';
+import { toCommand } from '../../src/simulator/plan/commands';
 import { listOf } from '../arbitraries/lists';
 import { propertyCheck, type ValueOf } from '../checks/check';
 

@@ -22,7 +22,7 @@ import {
   type Night,
 } from './nights';
 import type { StoredRun } from '../result/storedRuns';
-import { pageFiles, pageStyle } from '../write/page/assets';
+import { pageFiles, pageStyle } from '../write/html/assets';
 import {
   formatSeconds,
   groupDigits,

@@ -22,7 +22,7 @@ import { COLUMNS_DEFAULT, fitLines, hanging } from '../../src/base/helpers/wrap'
 import { adviceHeadline } from '../verdict/adviceVerdict';
 import { html, pill, tags, tag, section } from './html/markup';
 import { table, numeric } from './html/table';
-import { plainPage } from './page/assets';
+import { plainPage } from './html/assets';
 
 /** Memory components smaller than this are left out of the breakdown. */
 const SHOWN_BYTES_MIN = 2 ** 20;

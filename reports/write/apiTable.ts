@@ -18,7 +18,7 @@ import {
   describeRecord,
   type Changes,
 } from '../result/changeText';
-import { plainPage } from './page/assets';
+import { plainPage } from './html/assets';
 import type { BaselineComparison } from '../result/runReport';
 import { printable } from './terminal';
 import { changeLines, changeMarkdown, changeMarkup } from './changeLists';

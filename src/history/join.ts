@@ -9,7 +9,7 @@ import { HistoryError } from './errors';
 import { isNote } from './foreign/custom/containers';
 import type { SpecifiedFields } from './foreign/custom/specifiedFields';
 import { NameNumbering } from './foreign/custom/textFields';
-import { RecordedOperations, type RecordOptions } from './jsonl/recordedOperations';
+import { RecordedOperations, type RecordOptions } from './foreign/recordedOperations';
 import { hasCommonName } from './normalize/fieldNames';
 import type { History } from './types';
 import type { Fields } from './values';

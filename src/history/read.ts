@@ -9,7 +9,7 @@ import { withInitial, withImpliedWrites } from './initial';
 import { JepsenLogReader, looksLikeJepsenLog } from './foreign/jepsen/jepsenLog';
 import { JoinedRecords } from './join';
 import { withMissingValues } from './normalize/missingValues';
-import { JsonlReader } from './jsonl/jsonl';
+import { JsonlReader } from './jsonlReader';
 import { firstObject } from './text/jsonStream';
 import { EVENT_CHARACTERS_MAX } from './text/limits';
 import { TextCleaner } from './text/lines';

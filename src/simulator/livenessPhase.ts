@@ -16,7 +16,7 @@ import { divergentMajority } from './cluster/divergentCore';
 import { simMemberRecord } from './cluster/membership';
 import { hasFinalStep, type PlannedKind, type ResolvedOutsider, type SimPlan } from './plan/plan';
 import { keysWrittenBy } from './plan/requests';
-import { ExpiryWait } from './requests/expiryWait';
+import { ExpiryWait } from './clients/expiryWait';
 import type { SimMember } from './cluster/simMember';
 import type { Watchers } from './clients/watchers';
 import type { SimWorld } from './world';

@@ -7,7 +7,7 @@ import type { Reach } from '../../../reports/result/changes';
 import { sum } from '../../../src/base/helpers/lists';
 import type { TargetChoice } from '../targets/makeTarget';
 import { changedBlocks, type Diff } from './diff';
-import { tallyLines } from './sampling';
+import { tallyLines } from '../targets/counters/sampling';
 
 const PROFILE = 'coverage.out';
 

@@ -8,7 +8,7 @@ import {
   noteVariables,
 } from '../../../src/base/runtime/secrets';
 import type { TlsOptions } from '../../../src/etcd/client';
-import { withCoverage } from '../coverage/sampling';
+import { withCoverage } from './counters/sampling';
 import type { Cluster } from './target';
 import { clusterFromFile } from './clusterFile/clusterFile';
 import {

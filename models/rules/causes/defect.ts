@@ -7,7 +7,7 @@
 
 import type { Operation, WatchedChange } from '../../../src/history';
 import type { Check, FindingKind } from '../../check';
-import { changeOf, Replay } from '../replay';
+import { changeOf, Replay } from '../../etcd/replay';
 import { indeterminate, type Violation } from '../rule';
 import type { RuleInput } from '../subject';
 import { mayWrite } from './observations';

@@ -14,7 +14,7 @@ import {
 } from '../../../src/history';
 import { writeOf } from '../kubernetes/requests';
 import { completeUpTo } from '../rangeOptions';
-import { storedValueOf } from '../replay';
+import { storedValueOf } from '../../etcd/replay';
 import { isDeclinedCompaction } from '../responseShape';
 import { isLinearizable } from '../revisions';
 

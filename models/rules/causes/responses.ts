@@ -15,7 +15,7 @@ import {
   type WatchLog,
 } from '../../../src/history';
 import type { RuleInput } from '../subject';
-import { storedValueOf, type Replay } from '../replay';
+import { storedValueOf, type Replay } from '../../etcd/replay';
 
 export interface ResponseRewrite {
   /** Maps one key-value pair of a response; `rev` is the response's header revision. */

@@ -7,10 +7,10 @@
  */
 
 import type { Operation, WatchLog, WatchResponse } from '../../../src/history';
-import { parseJudgeOptions } from '../../judge/options';
+import { parseJudgeOptions } from '../judgeOptions';
 import { catalogue, type CatalogueEntry } from '../catalogue';
 import type { RuleInput } from '../subject';
-import type { Replay } from '../replay';
+import type { Replay } from '../../etcd/replay';
 import type { WatchContinuation } from '../watchLines';
 import type { Rollback } from './rollbacks';
 import { indeterminate } from '../rule';

@@ -15,7 +15,7 @@ import { timeScaleOf } from '../../result/clock';
 import { encodeColumns } from './columns';
 import { contradictionOf } from '../../result/contradictions';
 import { faultWindows, nemesisWindows } from '../../result/faultWindows';
-import { pageFiles, pageScript } from '../page/assets';
+import { pageFiles, pageScript } from './assets';
 import { verdictLabels, type Contradiction, type Verdict } from '../../result/runReport';
 import {
   contradictionProof,

@@ -7,7 +7,7 @@
  */
 import { apiSection } from '../apiTable';
 import { diagnose } from '../../verdict/diagnose';
-import { pageFiles, pageStyle, uPlotFile, pageScript } from '../page/assets';
+import { pageFiles, pageStyle, uPlotFile, pageScript } from './assets';
 import type { RunReport } from '../../result/runReport';
 import { changeMarkup } from '../changeLists';
 import { checksSection, reasonsSection } from './checksSection';

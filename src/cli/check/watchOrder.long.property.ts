@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { checkLinearizable, etcd, modelNamed } from '../../../models';
-import { orderOfChanges } from '../../../models/rules/replay';
+import { orderOfChanges } from '../../../models/etcd/replay';
 import { runCheck } from '../commands/check';
 import {
   mergeHistories,

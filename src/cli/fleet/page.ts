@@ -1,5 +1,5 @@
 /** Renders a fleet's self-contained status page, whose size does not grow with the job count. */
-import { pageStyle } from '../../../reports/write/page/assets';
+import { pageStyle } from '../../../reports/write/html/assets';
 import { groupDigits } from '../../../reports/result/runReport';
 import {
   html,

@@ -11,7 +11,7 @@ import {
   type RehearsalOutcome,
 } from './rehearsalText';
 import { verdictLabels } from '../../../reports/result/runReport';
-import { plainPage } from '../../../reports/write/page/assets';
+import { plainPage } from '../../../reports/write/html/assets';
 
 export interface RehearsalContext {
   readonly name: string | undefined;

@@ -1,4 +1,4 @@
-/** Writes the native format (`jsonl.ts`): one JSON object per line. */
+/** Writes the native format (`jsonlReader.ts`): one JSON object per line. */
 
 import { jsonOf } from '../exactJson';
 import type {

@@ -9,7 +9,7 @@ import { withLogin } from '../../reference/kv/access/localChecks';
 import type { Login } from '../../reference/kv/types';
 import { isReadOnlyTxn } from '../../reference/kv/validate';
 import type { Entry } from '../../reference/raft/types';
-import { bytesToText, toCommand } from '../clients/commands';
+import { bytesToText, toCommand } from '../plan/commands';
 import type { SimMember } from '../cluster/simMember';
 import { SHORT_TTL_SECONDS, type PlannedUserRequest, type UserWrite } from '../plan/userRequests';
 import type { SimWorld } from '../world';

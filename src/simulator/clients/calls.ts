@@ -13,7 +13,8 @@ import type { SimMember } from '../cluster/simMember';
 import type { EventId } from '../devices/scheduler';
 import type { Prng } from '../plan/prng';
 import type { SimWorld } from '../world';
-import { completionOf } from './commands';
+import { completionOf } from '../plan/commands';
+import { UNRECORDED } from '../trace/callFields';
 
 /** `revision` is the store revision in the response; a rejected write reports one too. */
 export type Respond = (completion: RecordedCompletion, revision?: number) => void;
@@ -25,9 +26,6 @@ interface Call {
   /** The member that has received the request; 0 until it arrives. */
   receiver: NodeId;
 }
-
-/** The id of a call that is not in the history. */
-export const UNRECORDED = -1;
 
 /** One-way latency between a client and a member, in microseconds. */
 const LATENCY_US_MIN = 50;

@@ -1,14 +1,8 @@
 /** Simulated clients. Each runs its planned operations one at a time. */
-import { allNamesOf } from '../../reference/bytes/allNamesOf';
-import type { EtcdOutput, RecordedCompletion } from '../../history';
+import type { EtcdOutput } from '../../history';
 import type { Users } from '../access/users';
 import { keyName } from '../plan/keyName';
-import {
-  plannedRequestOf,
-  modRevisionIn,
-  type SimRequest,
-  type SeenRevisions,
-} from '../plan/operations';
+import { plannedRequestOf, modRevisionIn, type SeenRevisions } from '../plan/operations';
 import type { SimOperation } from '../plan/plan';
 import type { PlannedRequest } from '../plan/requests';
 import { isRecorded } from '../requests/recordedRequests';
@@ -18,6 +12,7 @@ import { TraceKind } from '../trace/trace';
 import type { SimWorld } from '../world';
 import { ClientCalls } from './calls';
 import { Serving } from './serving';
+import { NO_KEY, operationKinds, outcomeNames } from '../trace/callFields';
 
 type ClientStep = SimOperation | PlannedRequest;
 
@@ -128,24 +123,7 @@ export class SimClients {
   }
 }
 
-/** Stands for the key of a request that has none, or several. */
-export const NO_KEY = -1;
-
 function keyNumberOf(step: ClientStep): number {
   const named = 'call' in step ? step.call : step;
   return 'key' in named ? named.key : NO_KEY;
 }
-
-/** The operation kinds. Trace records store a kind as its index in this list. */
-export const operationKinds = allNamesOf<SimRequest['f']>()([
-  'range',
-  'put',
-  'delete',
-  'txn',
-  'compact',
-  'leaseGrant',
-  'leaseRevoke',
-  'leaseKeepAlive',
-  'leaseTimeToLive',
-]);
-export const outcomeNames = allNamesOf<RecordedCompletion['type']>()(['ok', 'fail', 'info']);

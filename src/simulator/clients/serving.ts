@@ -8,7 +8,7 @@ import type { SimRequest } from '../plan/operations';
 import type { RequestOracle } from '../requests/requestOracle';
 import type { SimWorld } from '../world';
 import type { ClientCalls, Respond } from './calls';
-import { completionOf, orRejection, readFrom, toCommand } from './commands';
+import { completionOf, orRejection, readFrom, toCommand } from '../plan/commands';
 
 export class Serving {
   /** If the cluster has `users`, the clients write as root. */

@@ -1,6 +1,6 @@
 /** What the fault injectors and the invariants may use of a `SimWorld`. */
 import type { HistoryRecorder } from '../../history';
-import type { Marks } from '../nemesis/marks';
+import type { Marks } from '../trace/marks';
 import type { SimTrace } from '../trace/trace';
 import type { MemberEnvironment, SimMember } from './simMember';
 

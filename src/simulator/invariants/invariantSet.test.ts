@@ -8,7 +8,7 @@ it('the simulator constructs every invariant of this folder', () => {
   const declared = readdirSync(__dirname)
     .filter((file) => !file.endsWith('.test.ts'))
     .flatMap((file) => read(file).match(/(?<=^export class )\w+(?= implements Invariant)/gm) ?? []);
-  const constructors = read('invariantSet.ts') + read('../world.ts');
+  const constructors = read('../cluster/invariantSet.ts') + read('../world.ts');
   expect(declared).toContain('ElectionSafety');
   expect(declared.filter((name) => !constructors.includes(`new ${name}(`))).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { covers } from '../../history';
 import type { KeyValue, KvEvent, KvWatchResponse } from '../../reference/kv';
 import type { NodeId } from '../../reference/raft/types';
 import { sameBytes } from '../../reference/storage/bytes';
-import { keyValueOf } from '../clients/commands';
+import { keyValueOf } from '../plan/commands';
 import type { Invariant, Report } from './invariant';
 
 /** One watch client, across all of its connections. */

@@ -2,7 +2,7 @@
 import type { Write } from '../../history';
 import type { KubernetesClient, KubernetesRequest } from '../../etcd/kubernetes';
 import { ClientCalls, type Respond } from '../clients/calls';
-import { toCommand, readFrom } from '../clients/commands';
+import { toCommand, readFrom } from '../plan/commands';
 import type { SimMember } from '../cluster/simMember';
 import type { SimWorld } from '../world';
 

@@ -2,7 +2,7 @@
 import type { WatchEvent, WatchLog, WatchResponse } from '../../history';
 import { resourceRange, Informer, resources } from '../../etcd/kubernetes';
 import { type KvEvent, type KvWatchStream, defaultWatch } from '../../reference/kv';
-import { unpadded } from '../clients/commands';
+import { unpadded } from '../plan/commands';
 import type { SimMember } from '../cluster/simMember';
 import type { Prng } from '../plan/prng';
 import type { SimWorld } from '../world';

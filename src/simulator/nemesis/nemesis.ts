@@ -9,7 +9,7 @@ import type { AskFault, SimFault, HuntFault, HuntMoment, InterruptFault } from '
 import { injectDeviceFault } from './deviceFaults';
 import { MembershipFaults } from './membershipFaults';
 import { StateTriggers } from './stateTriggers';
-import type { CoverageMark } from './marks';
+import type { CoverageMark } from '../trace/marks';
 import { cutLinks, pairs, type DirectedLink } from '../plan/partitions';
 import type { Outsider, ResolvedOutsider, SimOperation, PlannedKind } from '../plan/plan';
 import type { SimMember } from '../cluster/simMember';

@@ -14,7 +14,7 @@ import {
 import type { RecordedCompletion, TxnOperation, Write } from '../../history';
 import type { Applied, KvEvent } from '../../reference/kv';
 import type { Index, NodeId } from '../../reference/raft/types';
-import { completionOf, keyValueOf } from '../clients/commands';
+import { completionOf, keyValueOf } from '../plan/commands';
 import type { Invariant, Report } from '../invariants/invariant';
 
 /** The model's position after an entry, and what it expects of that entry. */

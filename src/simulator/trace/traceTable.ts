@@ -1,9 +1,8 @@
 /** Renders a trace as text: one line per event, and one column per member with its state. */
 import { messageTypes, type MessageType } from '../../reference/raft/types';
-import { UNRECORDED } from '../clients/calls';
-import { NO_KEY, operationKinds, outcomeNames } from '../clients/clients';
 import { faultKinds } from '../plan/faults';
 import { TraceKind, type TraceRecord } from './trace';
+import { UNRECORDED, NO_KEY, operationKinds, outcomeNames } from './callFields';
 
 const roleLetters = ['F', 'p', 'C', 'L'] as const;
 const COLUMN_WIDTH = 19;

@@ -9,7 +9,7 @@ import { hasCommonName, parseTimeFieldName } from '../../normalize/fieldNames';
 import { canonicalName } from '../../normalize/operationNames';
 import { CellReader, readDecimalCommas, type Cell } from './csvCells';
 import { LineSplitter } from '../../text/lines';
-import { RecordedOperations, type RecordOptions } from '../../jsonl/recordedOperations';
+import { RecordedOperations, type RecordOptions } from '../recordedOperations';
 import type { History } from '../../types';
 import { EVENT_CHARACTERS_MAX, EVENT_VALUES_MAX, tooLong, tooManyValues } from '../../text/limits';
 

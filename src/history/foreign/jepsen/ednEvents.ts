@@ -4,7 +4,7 @@ import { EdnOther, isEdnMap, keyText, nameOfKeyword, type EdnMap, type EdnValue 
 import { plainOf } from './ednKinds';
 import { isTransaction } from './independent';
 import { NO_EFFECT, ProcessPairing } from './processes';
-import { RecordedOperations, type RecordOptions } from '../../jsonl/recordedOperations';
+import { RecordedOperations, type RecordOptions } from '../recordedOperations';
 import { UnclearFields } from '../custom/fieldErrors';
 import { fitOf } from '../custom/fit';
 import { PLACEHOLDER } from '../custom/specifiedFields';

@@ -12,7 +12,7 @@ import { EdnStream } from './ednStream';
 import { damagedLine } from '../../errors';
 import { EVENT_CHARACTERS_MAX, tooLong } from '../../text/limits';
 import { LineSplitter } from '../../text/lines';
-import type { RecordOptions } from '../../jsonl/recordedOperations';
+import type { RecordOptions } from '../recordedOperations';
 import type { History, TornLine } from '../../types';
 
 /** Captures the first character after whitespace and comments. */

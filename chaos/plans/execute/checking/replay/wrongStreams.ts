@@ -3,7 +3,7 @@ import { findingKinds } from '../../../../../models';
 import { rankOf } from '../../../../../models/check';
 import type { OracleEvent } from '../../../../../models/oracle/naiveModel';
 import { checkLeases, NANOSECONDS_PER_MS } from '../../../../../models/rules/leases';
-import { Replay } from '../../../../../models/rules/replay';
+import { Replay } from '../../../../../models/etcd/replay';
 import type { RuleResult } from '../../../../../models/rules/rule';
 import { checkWatches } from '../../../../../models/rules/watch';
 import type { Operation, WatchEvent, WatchLog } from '../../../../../src/history';

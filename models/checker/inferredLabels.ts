@@ -10,9 +10,9 @@
  */
 
 import type { Operation } from '../../src/history';
-import type { Budget } from '../checker/budget';
-import type { Decision, Partition } from '../checker/decider';
-import { decideBySearch } from '../checker/searchDecider';
+import type { Budget } from './budget';
+import type { Decision, Partition } from './decider';
+import { decideBySearch } from './searchDecider';
 import { getOrInsert } from '../lookups';
 import type { Model } from '../model';
 import { stateText } from './stateText';

@@ -6,8 +6,8 @@
  */
 
 import { formatValue, type HistoryMeta } from '../../src/history';
-import { ruleNames, type RuleName } from '../rules/catalogue';
-import type { RunMetadata } from '../rules/subject';
+import { ruleNames, type RuleName } from './catalogue';
+import type { RunMetadata } from './subject';
 
 export interface JudgeOptions extends RunMetadata {
   /** The rules to check, in the order of their results. */

@@ -7,17 +7,17 @@
  */
 
 import { counted } from '../../base/helpers/words';
-import { hiddenStructureIn } from '../foreign/custom/fit';
-import { isNote } from '../foreign/custom/containers';
-import { withoutEnumTag } from '../foreign/custom/flattenRecords';
-import { verifiedReading } from '../foreign/custom/verifiedReading';
+import { hiddenStructureIn } from './custom/fit';
+import { isNote } from './custom/containers';
+import { withoutEnumTag } from './custom/flattenRecords';
+import { verifiedReading } from './custom/verifiedReading';
 import { damagedLine } from '../errors';
 import { hasNativeNames } from '../normalize/fieldNames';
-import { ForeignRecords } from '../foreign/custom/foreignRecords';
-import { splitByKey } from '../foreign/jepsen/independent';
-import { addJepsenEvent, isJepsenEvent } from '../foreign/jepsen/jepsenJson';
-import { eventFrom, eventKind } from './jsonlFields';
-import { isWholeOperation, OperationRecords, type OperationRecord } from './operationLines';
+import { ForeignRecords } from './custom/foreignRecords';
+import { splitByKey } from './jepsen/independent';
+import { addJepsenEvent, isJepsenEvent } from './jepsen/jepsenJson';
+import { eventFrom, eventKind } from '../jsonl/jsonlFields';
+import { isWholeOperation, OperationRecords, type OperationRecord } from '../jsonl/operationLines';
 import { Pairing } from '../pairing';
 import {
   isPorcupineEvent,
@@ -27,12 +27,12 @@ import {
   porcupineOperation,
   unreadMembers,
   withOperationName,
-} from '../foreign/porcupine/porcupine';
-import { ProcessPairing, type JepsenOptions } from '../foreign/jepsen/processes';
+} from './porcupine/porcupine';
+import { ProcessPairing, type JepsenOptions } from './jepsen/processes';
 import { normalizeOperations } from '../normalize/normalizeOperations';
-import { hasStringFields, TextFields } from '../foreign/custom/textFields';
-import type { SpecifiedFields } from '../foreign/custom/specifiedFields';
-import { UNRECOGNIZED_RECORD } from '../foreign/custom/fieldErrors';
+import { hasStringFields, TextFields } from './custom/textFields';
+import type { SpecifiedFields } from './custom/specifiedFields';
+import { UNRECOGNIZED_RECORD } from './custom/fieldErrors';
 import type { FaultRecord, History, HistoryMeta } from '../types';
 import { formatValue, isFields, type Fields } from '../values';
 

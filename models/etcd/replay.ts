@@ -13,7 +13,7 @@ import {
   type WatchedChange,
   type WatchLog,
 } from '../../src/history';
-import { ExistingKeys } from '../etcd/sortedKeys';
+import { ExistingKeys } from './sortedKeys';
 import { countWhile } from '../../src/base/helpers/countWhile';
 import type { FindingKind } from '../check';
 import { findingKinds } from '../findingKinds';

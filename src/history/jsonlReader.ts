@@ -9,15 +9,15 @@
  * `torn`. Any other unreadable line is an error, because guessing could change the verdict.
  */
 
-import { isNote, eventListsIn } from '../foreign/custom/containers';
-import { damagedLine, HistoryError } from '../errors';
-import { parseJsonOr } from '../exactJson';
-import { faultFrom, isFault, watcherFrom } from './jsonlFields';
-import { JsonObjects } from '../text/jsonStream';
-import { requireWithinLimits } from '../text/limits';
-import { LineSplitter } from '../text/lines';
-import { RecordedOperations, type RecordOptions } from './recordedOperations';
-import { joinSections } from '../sections';
+import { isNote, eventListsIn } from './foreign/custom/containers';
+import { damagedLine, HistoryError } from './errors';
+import { parseJsonOr } from './exactJson';
+import { faultFrom, isFault, watcherFrom } from './jsonl/jsonlFields';
+import { JsonObjects } from './text/jsonStream';
+import { requireWithinLimits } from './text/limits';
+import { LineSplitter } from './text/lines';
+import { RecordedOperations, type RecordOptions } from './foreign/recordedOperations';
+import { joinSections } from './sections';
 import {
   isLive,
   type FaultRecord,
@@ -25,9 +25,9 @@ import {
   type HistoryMeta,
   type TornLine,
   type WatchedChange,
-} from '../types';
-import { formatValue, isFields, type Fields } from '../values';
-import type { WatchLog } from '../watches';
+} from './types';
+import { formatValue, isFields, type Fields } from './values';
+import type { WatchLog } from './watches';
 
 /** Reads text in chunks; `end` returns the history. */
 export class JsonlReader {

@@ -1,7 +1,7 @@
 /** Validation of the `judge` options in the meta line of a history. */
 import type { History } from '../../src/history';
-import { judgeRules, modelsOf } from './selection';
-import { parseJudgeOptions } from './options';
+import { judgeRules, modelsOf } from '../judge/selection';
+import { parseJudgeOptions } from './judgeOptions';
 
 const historyWith = (judge: unknown): History => ({ meta: { judge }, operations: [], faults: [] });
 

@@ -2,9 +2,9 @@
  * Waits, on a healed cluster, for the leases that nobody renews any more. A short one must expire
  * in time, and the leader must know how long every other one has left.
  */
-import { PROBE_CLIENT, type SimClients } from '../clients/clients';
+import { PROBE_CLIENT, type SimClients } from './clients';
 import type { SimWorld } from '../world';
-import type { LeaseLifetimes } from './leaseLifetimes';
+import type { LeaseLifetimes } from '../requests/leaseLifetimes';
 
 /** The run waits only for the leases with at most this TTL. */
 const AWAITED_TTL_SECONDS_MAX = 10;

@@ -1,21 +1,38 @@
 /** Dispatches member events to the invariants, except applied entries, which `World` handles. */
 import type { RaftNode } from '../../reference/raft';
-import type { SimCluster } from '../cluster/simCluster';
-import { BoundedAppends } from './boundedAppends';
-import { BoundedLog, LogMatching, StoredLog } from './logs';
-import { BoundedSnapshots, NeededSnapshots, HeldLog } from './snapshots';
-import { CampaignConfig, ElectionSafety, LeaderState, LeaderStays, VoteAudit } from './elections';
-import { CommitAgreement, LeaderCommits, LeaderCompleteness, PromptCommit } from './commits';
-import { DurablePromises } from './durablePromises';
-import { DurableQuorum } from './durableQuorum';
-import { DurableState } from './durableState';
-import { FreshReads, LeaderLease, LeasePromise, ServedReads } from './reads';
-import { EntryLedger } from './ledger';
-import { Monotonic } from './monotonic';
-import { OneChange, OneProposal } from './membership';
-import { OneTransfer, TransferTarget } from './transfers';
-import { ReplicationProgress, ShortCatchUp } from './replication';
-import { ANY_FIELD, Field, type Invariant, type MemberView, type Report } from './invariant';
+import type { SimCluster } from './simCluster';
+import { BoundedAppends } from '../invariants/boundedAppends';
+import { BoundedLog, LogMatching, StoredLog } from '../invariants/logs';
+import { BoundedSnapshots, NeededSnapshots, HeldLog } from '../invariants/snapshots';
+import {
+  CampaignConfig,
+  ElectionSafety,
+  LeaderState,
+  LeaderStays,
+  VoteAudit,
+} from '../invariants/elections';
+import {
+  CommitAgreement,
+  LeaderCommits,
+  LeaderCompleteness,
+  PromptCommit,
+} from '../invariants/commits';
+import { DurablePromises } from '../invariants/durablePromises';
+import { DurableQuorum } from '../invariants/durableQuorum';
+import { DurableState } from '../invariants/durableState';
+import { FreshReads, LeaderLease, LeasePromise, ServedReads } from '../invariants/reads';
+import { EntryLedger } from '../invariants/ledger';
+import { Monotonic } from '../invariants/monotonic';
+import { OneChange, OneProposal } from '../invariants/membership';
+import { OneTransfer, TransferTarget } from '../invariants/transfers';
+import { ReplicationProgress, ShortCatchUp } from '../invariants/replication';
+import {
+  ANY_FIELD,
+  Field,
+  type Invariant,
+  type MemberView,
+  type Report,
+} from '../invariants/invariant';
 import { resolveDriverOptions } from '../../reference/member/driverOptions';
 import {
   messageTypes,
@@ -28,7 +45,7 @@ import {
 } from '../../reference/raft/types';
 import type { SnapshotAck, SnapshotChunk } from '../../reference/transport/transport';
 import type { SimPlan } from '../plan/plan';
-import type { SimMember } from '../cluster/simMember';
+import type { SimMember } from './simMember';
 import { ProcessEvent } from '../devices/simRuntime';
 import { nextLeaderOf } from '../../reference/member/membership/successor';
 

@@ -2,9 +2,9 @@
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { getOrInsert } from '../../../models/lookups';
-import type { Cluster, RunningCluster } from '../targets/target';
-import { withOverrides } from '../targets/clusterStart';
+import { getOrInsert } from '../../../../models/lookups';
+import type { Cluster, RunningCluster } from '../target';
+import { withOverrides } from '../clusterStart';
 import { GoCounters } from './goCounters';
 
 /** A member's counters end with its process, so it is sampled more often while it stops. */

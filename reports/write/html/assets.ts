@@ -3,19 +3,19 @@ import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { packageDirectory } from '../../../src/base/runtime/packageDirectory';
-import { type Content, htmlDocument } from '../html/markup';
+import { type Content, htmlDocument } from './markup';
 
 const IMPORT = /^import [^']*'\.\/(.+)';$/gm;
 
-/** Concatenates files from this folder. */
+/** Concatenates files from the folder `page`. */
 export function pageFiles(...names: readonly string[]): string {
   const folder = join(packageDirectory(), 'reports/write/page');
   return names.map((name) => readFileSync(join(folder, name), 'utf8')).join('\n');
 }
 
 /**
- * Joins modules of this folder and all that they import into one module, so their top-level names
- * must differ.
+ * Joins modules of the folder `page` and all that they import into one module, so their top-level
+ * names must differ.
  */
 export function pageScript(...entries: readonly string[]): string {
   const included = new Set<string>();
