@@ -15,7 +15,7 @@ import {
   type Plan,
   type Request,
 } from '../../chaos/plans/format/plan';
-import { preconditionsOf } from '../../chaos/plans/format/preconditions';
+import { preconditionsOf } from '../../chaos/plans/execute/sending/preconditions';
 import { isReadOnly, mapFields } from '../../src/history';
 import { noPermission } from '../../src/reference/kv/access/accessState';
 import { calmOptions, type FaultTarget, type SimFault, type SimPlan } from '../../src/simulator';

@@ -4,7 +4,7 @@
  * so the result would not be simpler.
  */
 import { isDefault } from '../../../src/etcd/client';
-import { simplerLists } from '../shrink/simplerLists';
+import { simplerLists } from '../../../src/base/helpers/simplerLists';
 
 /** Number of values in the enum of each field; numbers from this one upwards are invalid. */
 export const enumSizes = {

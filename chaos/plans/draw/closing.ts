@@ -4,8 +4,7 @@
  */
 import { limitsOf } from '../format/flags';
 import { implicitLeases, isRequest, restart, type Plan, type Step } from '../format/plan';
-import { leasesIn } from '../format/traits';
-import type { FeatureName } from './features';
+import { leasesIn, type FeatureName } from '../format/features';
 
 /** Only a restart shows what a defragmentation has written, so a case has both or neither. */
 export function closingSteps(

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { fittedOrReason } from '../format/fit';
+import { fittedOrReason } from './fit';
 import { areExclusive, respelled } from '../format/flags';
 import { workOf } from '../format/limits';
 import { isRequest, LONG_TTL_SECONDS, SHORT_LEASE, type Plan, type Step } from '../format/plan';

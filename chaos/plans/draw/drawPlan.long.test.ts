@@ -16,7 +16,8 @@ import { isRequest, type Plan } from '../format/plan';
 import { readPlan, writePlan } from '../format/planFile';
 import { writesAndReadsThePast } from './sequences';
 import { trafficPlans } from './traffic';
-import { featuresOfCluster, featuresOfStep, withoutPadding } from '../format/traits';
+import { featuresOfCluster, featuresOfStep } from '../format/features';
+import { withoutPadding } from '../format/describe';
 
 const help = `
   --snapshot-count '100'

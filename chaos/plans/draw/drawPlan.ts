@@ -3,18 +3,11 @@ import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { leavesOf, mapFields } from '../../../src/history';
 import type { FlagChoices } from '../../cluster/targets/target';
-import { faultsOf } from '../faults/draw';
+import { faultsOf } from './faults';
 import { isEtcdRequest } from '../format/requestShapes';
 import { closingSteps } from './closing';
 import { boundedKeys, forLiveCluster, writesAndReadsThePast } from './sequences';
-import {
-  featureNames,
-  features,
-  roundEnd,
-  type Episode,
-  type FeatureName,
-  type Setting,
-} from './features';
+import { featureNames, features, roundEnd, type Episode, type Setting } from './features';
 import { areExclusive, limitsOf, nameOfFlag, type OfferedFlags } from '../format/flags';
 import {
   FORGER,
@@ -26,7 +19,7 @@ import {
   type Step,
 } from '../format/plan';
 import * as drawn from './requests';
-import { featuresOfFault, featuresOfStep } from '../format/traits';
+import { featuresOfFault, featuresOfStep, type FeatureName } from '../format/features';
 
 /** What plans may use on one store. */
 export interface Scope {

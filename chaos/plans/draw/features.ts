@@ -8,8 +8,8 @@ import fc from 'fast-check';
 import { weighted } from '../../../models/oracle/requests';
 import { op } from '../../../src/history';
 import type { Capability } from '../../cluster/targets/target';
-import { damageSteps, losses } from '../faults/draw';
-import { faultNames, lastingFaults } from '../faults/shapes';
+import { damageSteps, losses } from './faults';
+import { faultNames, lastingFaults } from '../format/faultShapes';
 import type { Limits, OfferedFlags } from '../format/flags';
 import {
   FILLED_KEY,
@@ -22,8 +22,7 @@ import {
   type Step,
 } from '../format/plan';
 import * as drawn from './requests';
-
-export type FeatureName = keyof typeof features;
+import type { FeatureName } from '../format/features';
 
 /** What the generators of a feature know about the rest of the case. */
 export interface Setting extends Pick<ClusterPlan, 'members' | 'keys'> {
@@ -183,10 +182,7 @@ function historySteps({ has, isKubernetes }: Setting): fc.Arbitrary<readonly Ste
   return singly(weighted<Step>([1, drawn.pastReads], [weight, drawn.pastReadsInTransactions]));
 }
 
-/** Gives every entry the same type, and keeps the names. */
-const tableOf = <Name extends string>(table: Record<Name, Feature>): Record<Name, Feature> => table;
-
-export const features = tableOf({
+export const features: Readonly<Record<FeatureName, Feature>> = {
   transactions: {
     cost: 'low',
     isSafe: true,
@@ -306,7 +302,7 @@ export const features = tableOf({
       ),
   },
   ...(faultFeatures as Record<FaultName, Feature>),
-  // `faults/draw.ts` gives the faults of these two features to the steps of the others.
+  // `faults.ts` gives the faults of these two features to the steps of the others.
   fileCalls: { needs: ['fileCalls', 'kill'], isForKubernetes: true },
   messages: { cost: 'peers', needs: ['messages', 'kill'], excludes: 'tls', isForKubernetes: true },
   damage: {
@@ -355,7 +351,7 @@ export const features = tableOf({
   silence: { isOfTraffic: true, isForKubernetes: true },
   database: { isOfTraffic: true, isForKubernetes: true, needs: ['companion', 'pause'] },
   aged: { isOfTraffic: true, isForKubernetes: true, needs: ['copy', 'stop'], excludes: 'tls' },
-});
+};
 
 export const featureNames = Object.keys(features) as readonly FeatureName[];
 

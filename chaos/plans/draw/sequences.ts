@@ -21,7 +21,6 @@ import {
   mapFields,
   type FieldMappings,
   type RangeInput,
-  type TxnOperation,
   type Write,
 } from '../../../src/history';
 import type { Step } from '../format/plan';
@@ -32,15 +31,7 @@ import {
   withoutOverlaps,
   withoutUnspecifiedOrder,
 } from './transactions';
-
-export type Sequence = readonly Step[];
-
-export type ModelStep = Write | TxnOperation;
-
-/** Whether the model can apply this step. */
-export function isModelStep(step: { readonly f: string }): step is ModelStep {
-  return isTxnOperation(step) || ['compact', 'leaseGrant', 'leaseRevoke'].includes(step.f);
-}
+import type { Sequence } from '../format/sequence';
 
 /** Lease TTL: long enough to outlast a sequence, short enough to leave nothing behind. */
 const TTL_SECONDS = 120;
@@ -128,13 +119,6 @@ const conditions: fc.Arbitrary<Step> = fc
   });
 
 const readStep = fc.oneof({ weight: 3, arbitrary: reads }, { weight: 1, arbitrary: conditions });
-
-/** Whether the step is a range or a read-only transaction. */
-export function isRead(step: Step): boolean {
-  if (step.f !== 'txn') return step.f === 'range';
-  const { success, failure } = step.value;
-  return [...success, ...failure].every(({ f }) => f === 'range');
-}
 
 const writeOrReads = weighted<Sequence>(
   [3, clientCommands.filter((write) => !writesAndReadsThePast(write)).map((write) => [write])],

@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { fitted } from '../format/fit';
+import { fitted } from './fit';
 import { offeredFlags } from '../format/flags';
 import { parsePlan, planText } from '../format/planFile';
 import { choreNames, silentClients, silentServers } from '../format/trafficSteps';

@@ -16,10 +16,10 @@ import {
   type ChoreName,
   type Party,
 } from '../format/trafficSteps';
-import { featuresOfChores, featuresOfParties } from '../format/traits';
 import { plans, type Scope } from './drawPlan';
-import { features, withoutTraffic, type FeatureName } from './features';
+import { features, withoutTraffic } from './features';
 import { oneIn } from './requests';
+import { featuresOfChores, featuresOfParties, type FeatureName } from '../format/features';
 
 /** Races between members need several of them, so more of these plans pay for three. */
 const weightsOfSizes: Readonly<Record<number, number>> = { 1: 45, 3: 54, 5: 1 };

@@ -8,7 +8,8 @@ import {
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
 import { op, type EtcdOutput, type TxnInput, type TxnOperation } from '../../../src/history';
 import type { Step } from '../format/plan';
-import { forLiveCluster, sequences, type ModelStep } from './sequences';
+import { forLiveCluster, sequences } from './sequences';
+import type { ModelStep } from '../format/sequence';
 
 const put = (key: string) => op.put(key, '1');
 const get = (key: string) => op.range(key);

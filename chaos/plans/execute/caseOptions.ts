@@ -1,8 +1,8 @@
 /** The settings of one run of a plan against the model. */
-import type { FeatureName } from '../draw/features';
 import type { Phase } from './caseResult';
 import type { Failure } from './failure';
 import type { ModelOptions } from './checking/responses';
+import type { FeatureName } from '../format/features';
 
 export interface CaseOptions extends ModelOptions {
   /** Whether a failure is a known defect. The case then goes on, if it can. */

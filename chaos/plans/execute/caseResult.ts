@@ -5,10 +5,10 @@ import type { Script } from '../../../reports/result/runReport';
 import type { Unsynced } from '../../../src/base/disk/crashState';
 import { maskFile } from '../../../src/base/runtime/secretFiles';
 import type { RunningCluster } from '../../cluster/targets/target';
-import type { FeatureName } from '../draw/features';
 import type { Plan, Step } from '../format/plan';
 import type { LedgerOutcome } from '../ledger/outcome';
 import type { Failure } from './failure';
+import type { FeatureName } from '../format/features';
 
 export type Phase = 'steps' | 'checks' | 'probes';
 

@@ -25,7 +25,7 @@ import { REQUEST_MS, type Execution } from './execution';
 import { CaseFailure, type Failure, type KnownFailures } from './failure';
 import { Progress } from './probing/progress';
 import { ChangeWatches } from './sending/changeWatches';
-import { isAnswer } from './sending/reply';
+import { isAnswer } from './checking/reply';
 import { CREATED_FOLDER } from './sending/traffic/collisions';
 import { Traffic } from './sending/traffic/traffic';
 import { TrafficStore } from './sending/traffic/trafficStore';

@@ -11,12 +11,12 @@ import { Undecided } from '../../stage';
 import type { RunningCluster, UnexpectedExit } from '../../cluster/targets/target';
 import { hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause, pollUntil } from '../../time/wait';
-import type { FeatureName } from '../draw/features';
 import type { Request, RequestStep } from '../format/plan';
 import { CaseFailure, failureOfCrash, type Failure } from './failure';
-import type { Reply } from './sending/reply';
+import type { Reply } from './checking/reply';
 import type { Send, Sender } from './sending/sender';
 import type { WireAudit } from './checking/wireAudit';
+import type { FeatureName } from '../format/features';
 
 export const REQUEST_MS = 2_000;
 /** A member may respond just before it exits. */

@@ -12,19 +12,20 @@ import { tryListDirectory } from '../../../src/base/runtime/systemFiles';
 import { settleAll } from '../../time/wait';
 import { limitsOf, SECRET_FILE } from '../format/flags';
 import { needsTraffic, type Plan } from '../format/plan';
-import { describeCluster, featuresOfCluster } from '../format/traits';
-import { LedgerExecutor, type ClusterUse, type LedgerOptions } from '../ledger/ledgerExecutor';
+import { LedgerExecutor, type ClusterUse, type LedgerOptions } from './ledgerExecutor';
 import { keepLogs, noCounts, planAsRun, type CaseResult } from './caseResult';
-import { AgedData } from './agedData';
-import { ClusterPast } from './clusterPast';
+import { AgedData } from './clusters/agedData';
+import { ClusterPast } from './clusters/clusterPast';
 import { CaseFailure, failureOfPanic } from './failure';
-import { allowsReuse, clusterOptionsFor, transferMsOf } from './needs';
-import { Pool } from './pool';
+import { allowsReuse, clusterOptionsFor, transferMsOf } from './clusters/needs';
+import { Pool } from './clusters/pool';
 import type { CaseOptions } from './caseOptions';
 import { runCase } from './runCase';
 import { Execution, type Observer } from './execution';
 import { Sender } from './sending/sender';
 import { WireAudit } from './checking/wireAudit';
+import { featuresOfCluster } from '../format/features';
+import { describeCluster } from '../format/describe';
 
 export interface ExecutorOptions extends LedgerOptions {
   /** The cluster that all cases share, if the run cannot start its own. */

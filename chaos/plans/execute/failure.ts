@@ -9,7 +9,7 @@ import { kinds } from '../format/kinds';
 import type { Request, Step } from '../format/plan';
 import type { Symptom } from '../format/symptoms';
 import type { RejectionCause } from './checking/expectedErrors';
-import type { Reply } from './sending/reply';
+import type { Reply } from './checking/reply';
 
 export interface Failure {
   readonly kind: FindingKind;

@@ -23,12 +23,6 @@ import {
 } from '../format/plan';
 import { objectList } from '../draw/requests';
 import { isSelfExplaining, symptomsOfField, type Symptom } from '../format/symptoms';
-import {
-  describeCluster,
-  describePlanned,
-  featuresOfCluster,
-  featuresOfStep,
-} from '../format/traits';
 import { adoptState } from './probing/adoption';
 import { Background } from './sending/background';
 import { CaseHistory } from './caseHistory';
@@ -57,6 +51,8 @@ import { checkWatches } from './probing/dueEvents';
 import { Concurrency } from './concurrency';
 import { ClusterSteps } from './acting/clusterSteps';
 import { Watches } from './sending/watches';
+import { featuresOfCluster, featuresOfStep } from '../format/features';
+import { describeCluster, describePlanned } from '../format/describe';
 
 type CaseEnd = Pick<CaseResult, 'failure' | 'script' | 'doubt'>;
 
@@ -175,7 +171,7 @@ class Case {
       keys: model.isOn && phase !== 'steps' ? model.states[0]!.kv.current.length : 0,
       keptKeys: this.contents.keptKeyCount,
       events: sum(watches.all.map(({ events }) => events.length)),
-      notifications: sum(watches.all.map(({ marks }) => marks.length)),
+      notifications: sum(watches.all.map((watch) => watch.notifications.length)),
       ...watches.counts,
     };
     const mayLoseTrack = plan.steps.some((step) => endsModel(step) || needsTraffic(step));

@@ -33,7 +33,7 @@ import {
   type FaultAtMessage,
   type LastingFault,
   type StepFault,
-} from './shapes';
+} from '../format/faultShapes';
 
 type Loss = { readonly f: string; readonly state?: string; readonly seed?: number };
 

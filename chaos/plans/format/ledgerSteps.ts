@@ -3,7 +3,7 @@
  * step, far more than the model could follow, and the members must have them all afterwards.
  */
 import { diskModels } from '../../../src/base/disk/crashState';
-import { callFault, disturbance, killAtMessage } from '../faults/shapes';
+import { callFault, disturbance, killAtMessage } from './faultShapes';
 import { count, flag, listOf, oneOf, record, within } from './shapes';
 
 export const ledgerShape = record(

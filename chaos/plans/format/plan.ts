@@ -7,7 +7,7 @@
  * A negative revision in a request counts back from the newest one, which is -1.
  */
 import { categories } from '../../../models/check';
-import { damage, lastingShapes, stepFault, type LastingFault } from '../faults/shapes';
+import { damage, lastingShapes, stepFault, type LastingFault } from './faultShapes';
 import { ledgerShape, ledgerSteps } from './ledgerSteps';
 import {
   byName,
@@ -53,7 +53,7 @@ export const clusterShape = record(
     flags: listOf(text),
     /** How many keys the store gets before the first step. Only `scan` reads them. */
     keys: count,
-    /** Whether the members start with the data of a long life; see `execute/agedData.ts`. */
+    /** Whether the members start with the data of a long life; see `agedData.ts`. */
     aged: flag,
     /** If set, a ledger checks the store in place of the model; see `ledgerSteps.ts`. */
     ledger: ledgerShape,

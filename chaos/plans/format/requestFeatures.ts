@@ -3,9 +3,9 @@
  * restarts, such as `nested txn`. Features name a defect, so they leave out details that vary
  * between its minimal counterexamples.
  */
-import { isRead, type Sequence } from '../draw/sequences';
 import type { Step, StepOf } from './plan';
 import { isUsual, traitsOf, type Traits } from './requestTraits';
+import { isRead, type Sequence } from './sequence';
 
 function featuresOfStep(step: Step, traits: Traits): readonly string[] {
   if (step.f === 'call') return [step.rpc];

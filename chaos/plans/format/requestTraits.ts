@@ -7,9 +7,9 @@
 import { NaiveModel, OracleRejection } from '../../../models/oracle/naiveModel';
 import { traitsOfOp } from '../../../src/history/traits';
 import { messageTraits } from '../calls/text';
-import { isModelStep, type Sequence } from '../draw/sequences';
 import type { Step } from './plan';
 import { isTxnOperation } from './requestShapes';
+import { isModelStep, type Sequence } from './sequence';
 
 export type Traits = ReadonlySet<string>;
 

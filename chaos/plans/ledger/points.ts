@@ -8,7 +8,12 @@
  */
 import { stateNamed, type CrashState } from '../../../src/base/disk/crashState';
 import { callFaults } from '../../cluster/faults/fileCallTrap';
-import { faultsAtCalls, isAtMessage, type FaultAtCall, type StepFault } from '../faults/shapes';
+import {
+  faultsAtCalls,
+  isAtMessage,
+  type FaultAtCall,
+  type StepFault,
+} from '../format/faultShapes';
 import { activityNames, type ActivityName } from '../format/ledgerSteps';
 import type { Step } from '../format/plan';
 import { activities } from './activities';

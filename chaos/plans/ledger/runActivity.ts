@@ -10,7 +10,7 @@ import {
 import type { FileCall } from '../../cluster/targets/intercepted';
 import { Undecided, Unsupported, type ProvenFinding } from '../../stage';
 import { callSelector, lossIn, withState } from '../faults/inject';
-import { faultsAtCalls, selectsCall, type FaultAtCall } from '../faults/shapes';
+import { faultsAtCalls, selectsCall, type FaultAtCall } from '../format/faultShapes';
 import type { ActivityName } from '../format/ledgerSteps';
 import type { StepOutcome, Trace } from './outcome';
 import { describeAttempt, stateOf, type Attempt } from './points';

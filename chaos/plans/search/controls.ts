@@ -20,7 +20,7 @@ import { op } from '../../../src/history';
 import { beside } from '../../time/quiet';
 import { unlessAborted } from '../../time/wait';
 import type { Scope } from '../draw/drawPlan';
-import { fittedOrReason } from '../format/fit';
+import { fittedOrReason } from '../draw/fit';
 import {
   hasFault,
   isRequest,
@@ -33,16 +33,16 @@ import {
 import type { Shown } from '../format/planFile';
 import { access } from '../draw/requests';
 import { without } from '../format/shapes';
-import { describePlanned } from '../format/traits';
 import type { CaseResult } from '../execute/caseResult';
 import type { Executor } from '../execute/executor';
 import type { CaseOptions } from '../execute/caseOptions';
 import { runCase } from '../execute/runCase';
 import type { Execution } from '../execute/execution';
-import { isAnswer } from '../execute/sending/reply';
+import { isAnswer } from '../execute/checking/reply';
 import type { Counterexample } from '../triage/defects';
 import { replayOnce, type Replayed } from '../triage/replay';
 import { observeOutage } from './outage';
+import { describePlanned } from '../format/describe';
 
 export interface ControlOptions {
   readonly executor: Executor;

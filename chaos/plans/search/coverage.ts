@@ -1,8 +1,8 @@
 /** Counts the cases in which each feature came before each other one. */
 import type { Scope } from '../draw/drawPlan';
-import { featureNames, features, withoutTraffic, type FeatureName } from '../draw/features';
+import { featureNames, features, withoutTraffic } from '../draw/features';
 import type { Step } from '../format/plan';
-import { featuresOfStep } from '../format/traits';
+import { featuresOfStep, type FeatureName } from '../format/features';
 
 function excludes(one: FeatureName, other: FeatureName): boolean {
   const { excludes: excluded, isOfTraffic = false } = features[one];

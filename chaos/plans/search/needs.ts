@@ -1,5 +1,4 @@
 /** The features and options that name a defect of `explore`. Signatures hold them. */
-import type { FeatureName } from '../draw/features';
 import { requestOf, type Plan } from '../format/plan';
 import { featuresOf } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
@@ -7,6 +6,7 @@ import { isSelfExplaining } from '../format/symptoms';
 import { traitsOfSilence, traitsOfStep } from '../format/traits';
 import type { Failure } from '../execute/failure';
 import type { Counterexample } from '../triage/defects';
+import type { FeatureName } from '../format/features';
 
 /** These features only change timing or appear in most plans, so they tell no defects apart. */
 const incidental: readonly FeatureName[] = [

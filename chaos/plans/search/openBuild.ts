@@ -8,7 +8,7 @@ import { UsageError } from '../../../src/base/runtime/command/usageError';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { runTest, type MakeCluster } from '../../stage';
 import { Executor } from '../execute/executor';
-import { survey, type Survey } from '../draw/survey';
+import { survey, type Survey } from './survey';
 import { makeTarget, withoutUsers, type TargetChoice } from '../../cluster/targets/makeTarget';
 
 export interface OpenedBuild extends Survey {

@@ -8,7 +8,7 @@ import { TargetError } from '../../cluster/targets/target';
 import { hasLostPort } from '../../cluster/targets/logs/exitReason';
 import { pause } from '../../time/wait';
 import type { Execution } from '../execute/execution';
-import { isAnswer } from '../execute/sending/reply';
+import { isAnswer } from '../execute/checking/reply';
 
 /** A state that is not reached in this time stays unknown. */
 const LIMIT_MS = 10_000;

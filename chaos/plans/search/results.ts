@@ -25,13 +25,7 @@ import { planText, type Shown } from '../format/planFile';
 import { needsRoot } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
 import { phraseOf } from '../format/symptoms';
-import {
-  causesOfServing,
-  describePlanned,
-  featuresOfStep,
-  traitsOfCluster,
-  traitsOfSteps,
-} from '../format/traits';
+import { causesOfServing, traitsOfCluster, traitsOfSteps } from '../format/traits';
 import { titleOf } from '../execute/titles';
 import { marksOf } from '../triage/conditions';
 import { factsOfDefect, type Counterexample, type Defect } from '../triage/defects';
@@ -39,6 +33,8 @@ import { runControls, withControls, type ControlOptions } from './controls';
 import { needsOf } from './needs';
 import type { Search } from './search';
 import { crashContextOf, isShrunkSequence, sequenceNamesOf } from './sequenceNames';
+import { featuresOfStep } from '../format/features';
+import { describePlanned } from '../format/describe';
 
 export const casesCheck = defineCheck({
   id: 'generated-cases',

@@ -4,13 +4,13 @@
  * trigger it, the signature is only the kind, so that it is merged with the finding of a workload.
  */
 import { findingKinds, type Finding, type FindingKind } from '../../../models';
-import type { Sequence } from '../draw/sequences';
 import { kinds } from '../format/kinds';
 import { isFault, isRequest, type Step } from '../format/plan';
 import { featuresOf } from '../format/requestFeatures';
 import { traitsOf } from '../format/requestTraits';
 import { phraseOf, selfExplaining, type Symptom } from '../format/symptoms';
 import type { Counterexample, Defect } from '../triage/defects';
+import type { Sequence } from '../format/sequence';
 
 export interface SequenceNames extends Pick<Finding, 'signature' | 'formerSignature'> {
   readonly kind: FindingKind;

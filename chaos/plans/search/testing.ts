@@ -1,10 +1,10 @@
 /** A stub of a store for tests of the search. It fails for some kinds of plan. */
 import { kinds } from '../format/kinds';
 import type { Plan, Step } from '../format/plan';
-import { featuresOfStep } from '../format/traits';
 import type { CaseResult } from '../execute/caseResult';
 import type { Failure } from '../execute/failure';
 import type { Executor, RunOptions } from '../execute/executor';
+import { featuresOfStep } from '../format/features';
 
 /** Returns the name of the rule that the last step breaks, given those before it. */
 export type StubDefect = (step: Step, before: readonly Step[], plan: Plan) => string | undefined;

@@ -6,10 +6,10 @@ import { kinds } from '../format/kinds';
 import type { Step } from '../format/plan';
 import { access } from '../draw/requests';
 import type { Symptom } from '../format/symptoms';
-import { featuresOfStep } from '../format/traits';
 import { failureOfCrash, type Failure } from '../execute/failure';
 import type { Defect } from '../triage/defects';
 import { findingOfDefect } from './results';
+import { featuresOfStep } from '../format/features';
 
 function issuesOf(version: string, steps: readonly Step[], failure: Failure): readonly string[] {
   const plan = { cluster: { members: 1 }, steps };

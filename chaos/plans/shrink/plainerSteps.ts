@@ -1,9 +1,9 @@
 /** Edits of all steps at once, which a change of one step at a time could not make. */
 import { NaiveModel } from '../../../models/oracle/naiveModel';
 import { mapFields, op } from '../../../src/history';
-import { isModelStep } from '../draw/sequences';
 import type { Step } from '../format/plan';
 import { isTxnOperation } from '../format/requestShapes';
+import { isModelStep } from '../format/sequence';
 
 type Steps = readonly Step[];
 

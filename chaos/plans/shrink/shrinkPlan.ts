@@ -9,9 +9,9 @@ import { featuresOf } from '../format/requestFeatures';
 import { shiftRevisions, withPlainSetup, withUsualKeys, withUsualValues } from './plainerSteps';
 import { Shrinker, type Edit } from './shrinker';
 import { encode, without } from '../format/shapes';
-import { featuresOfStep } from '../format/traits';
 import { hasFault, isFault, isRequest, type Plan, type Step } from '../format/plan';
 import { simplerSteps, withLessOf, withoutOneOf, type StepLimits } from './simplerSteps';
+import { featuresOfStep } from '../format/features';
 
 /** Returns the plan if it still fails in the same way, without the steps after the failure. */
 export type Attempt = (plan: Plan) => Promise<Plan | undefined>;

@@ -8,11 +8,11 @@ import {
 } from '../../../src/base/disk/crashState';
 import { simplerMessages } from '../calls/text';
 import { hasOperations } from '../draw/transactions';
-import { lastingFaults, type LastingFault, type StepFault } from '../faults/shapes';
+import { lastingFaults, type LastingFault, type StepFault } from '../format/faultShapes';
 import { deliveryFields, isFault, isRequest, type Step, type StepOf } from '../format/plan';
 import { isTxnOperation } from '../format/requestShapes';
 import { without } from '../format/shapes';
-import { simplerLists } from './simplerLists';
+import { simplerLists } from '../../../src/base/helpers/simplerLists';
 
 export interface StepLimits {
   /** Whether the store need not serve any simpler form of a request. Default false. */

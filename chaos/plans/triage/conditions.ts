@@ -8,7 +8,7 @@
 import { cached } from '../../../src/base/helpers/cached';
 import { leavesOf, mapFields, op } from '../../../src/history';
 import { create } from '../../../src/etcd/kubernetes/requests';
-import { faultNames, lastingFaults, stepFaults } from '../faults/shapes';
+import { faultNames, lastingFaults, stepFaults } from '../format/faultShapes';
 import { nameOfFlag } from '../format/flags';
 import {
   deliveryFields,

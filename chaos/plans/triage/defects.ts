@@ -6,11 +6,11 @@ import type { Finding } from '../../../models';
 import type { BuildRuns, Tally } from '../../../models/check';
 import type { Script } from '../../../reports/result/runReport';
 import { panicFields } from '../../stage/checks/crash';
-import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
 import type { Shown } from '../format/planFile';
 import type { CaseResult, Phase } from '../execute/caseResult';
 import type { Failure } from '../execute/failure';
+import type { FeatureName } from '../format/features';
 
 export interface Counterexample extends Pick<CaseResult, 'unsynced' | 'lost' | 'stepsOnCluster'> {
   /** The plan up to the failure. */

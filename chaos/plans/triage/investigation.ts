@@ -2,10 +2,8 @@
 import { crc32 } from 'node:zlib';
 
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
-import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
 import { encode, without } from '../format/shapes';
-import { featuresOfStep } from '../format/traits';
 import { shrinkPlan, type ShrinkLimits } from '../shrink/shrinkPlan';
 import { confirm, needsRepeat, proofFor, type Confirmation } from './confirmation';
 import { unfinished, type Counterexample, type Defect } from './defects';
@@ -13,6 +11,7 @@ import { alwaysFails, noRuns, passesNeeded, withRun } from './rates';
 import { hasFailed } from './replay';
 import type { Runs } from './runs';
 import { measureTrigger } from './trigger';
+import { featuresOfStep, type FeatureName } from '../format/features';
 
 export interface Budget {
   /** How many members the runs may start in all. */

@@ -1,12 +1,12 @@
 /** Runs a plan for the triage, and says whether it showed the failure that is sought. */
 import { isSameLocation } from '../../stage/checks/crash';
-import type { FeatureName } from '../draw/features';
 import type { Plan } from '../format/plan';
 import { planAsRun, type CaseResult } from '../execute/caseResult';
 import type { Failure } from '../execute/failure';
 import type { Executor, RunOptions } from '../execute/executor';
 import { conditionsOfStep } from './conditions';
 import type { Counterexample, DefectFacts } from './defects';
+import type { FeatureName } from '../format/features';
 
 /** Real clusters, or a simulated store. The triage reaches a store only through this. */
 export type Runner = Pick<Executor, 'run'>;

@@ -11,7 +11,7 @@ import { doubledIn } from '../../../reports/verdict/known/bounds';
 import { type Side, type Pair, otherSide, trialOf } from '../../plans/triage/sides';
 import { ConcurrencyLimiter, allSettled } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
-import { fittedOrReason, withRejectedFeatures } from '../../plans/format/fit';
+import { fittedOrReason, withRejectedFeatures } from '../../plans/draw/fit';
 import { parsePlan } from '../../plans/format/planFile';
 import type { Recurrence } from '../../plans/triage/confirmation';
 import { noRuns } from '../../plans/triage/rates';

@@ -4,7 +4,6 @@
  */
 import { skipped, type CheckResult } from '../../../reports';
 import { describeInternalError, isInternalError } from '../../../src/base/helpers/internalError';
-import type { Sequence } from '../../plans/draw/sequences';
 import { casesCheck } from '../../plans/search/results';
 import type { Amount } from '../../time/schedule/job';
 import { EXPLORE, exploreScenario, SHORT_CASES } from '../../suites/searches/explore/explore';
@@ -15,6 +14,7 @@ import { brokenBy, failedAmong, flawsForTests } from '../../suites/table/flaws';
 import { API, signatureOfRow, type Outcomes } from '../../suites/table/results';
 import { finishSecondsOf, shares } from '../../time/budget';
 import { singleJobTest, skippedTest, type Session, type Test } from '../test';
+import type { Sequence } from '../../plans/format/sequence';
 
 export const SIMULATION = 'simulation';
 export const REQUESTS = 'requests';

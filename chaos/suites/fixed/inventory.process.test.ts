@@ -12,15 +12,15 @@ import type { EarlierDefects } from '../../plans/triage/earlier';
 import { scenarios, situations } from '.';
 import { plans, type Scope } from '../../plans/draw/drawPlan';
 import { featureNames } from '../../plans/draw/features';
-import { survey } from '../../plans/draw/survey';
-import { fittedOrReason } from '../../plans/format/fit';
+import { survey } from '../../plans/search/survey';
+import { fittedOrReason } from '../../plans/draw/fit';
 import type { Plan } from '../../plans/format/plan';
 import { readPlan, SAVED_FOLDER } from '../../plans/format/planFile';
-import { featuresOfCluster, featuresOfStep } from '../../plans/format/traits';
 import { runTest, type ClusterTest, type MakeCluster } from '../../stage';
 import { versionOf } from '../../cluster/targets/processes/binaryVersions';
 import { findOnPath } from '../../cluster/targets/processes/etcdProcess';
 import { makeTarget } from '../../cluster/targets/makeTarget';
+import { featuresOfCluster, featuresOfStep } from '../../plans/format/features';
 
 const SEED = 1;
 const PLAN_COUNT = 400;

@@ -12,7 +12,7 @@ import { INCIDENTAL } from '../../../reports/defects/upstreamIssue';
 import { shortened } from '../../../src/base/helpers/words';
 import { crashFinding } from '../../stage/checks/crash';
 import { planAsRun, type CaseResult } from '../../plans/execute/caseResult';
-import { clusterOptionsFor, transferMsOf } from '../../plans/execute/needs';
+import { clusterOptionsFor, transferMsOf } from '../../plans/execute/clusters/needs';
 import type { SearchContext } from '../../plans/triage/earlier';
 import { profiles } from '../../stage/workloads/profile';
 import {
@@ -41,7 +41,6 @@ import {
   type Step,
 } from '../../plans/format/plan';
 import { planText, readPlan, SAVED_FOLDER } from '../../plans/format/planFile';
-import { describePlanned, featuresOfStep } from '../../plans/format/traits';
 import type { Failure } from '../../plans/execute/failure';
 import { PATIENCE_MS, prefixFor } from '../../plans/execute/executor';
 import { toolFor } from '../../plans/execute/acting/restoreTool';
@@ -57,6 +56,8 @@ import type { Result } from '../../plans/triage/investigation';
 import { withAftermathChecks } from '../fixed/resources/aftermath';
 import { checkOf, signaturesOf, type Situation } from './situation';
 import type { SituationFailure } from './situationRun';
+import { featuresOfStep } from '../../plans/format/features';
+import { describePlanned } from '../../plans/format/describe';
 
 /** The field `situation` of a plan file. */
 interface Header extends Omit<Situation, 'name' | 'run'> {

@@ -1,13 +1,13 @@
 /** Shows a change as a diff: a request and its conditions, the old response and the new one. */
 import { counted, listed, shortened } from '../../../src/base/helpers/words';
 import { isRequest, requestOf, type Plan } from '../../plans/format/plan';
-import { describePlanned } from '../../plans/format/traits';
 import { callIn } from './calls/call';
 import { isOfOutcome, type Difference } from './differences';
 import { keyOf, type Fact, type Seen } from './facts';
 import { DETAIL } from './observe';
 import { fieldAt, requestText, valueText } from './schemaText';
 import { activityOf, distinct, settingsOf, type Group } from './titles';
+import { describePlanned } from '../../plans/format/describe';
 
 const VALUE_LENGTH_MAX = 200;
 const FIELDS_MAX = 6;

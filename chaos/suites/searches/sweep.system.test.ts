@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { beyondSample } from '../../../properties/setup/sample';
 import { diagnose, requireEvidence } from '../../../reports';
 import { parsePlan } from '../../plans/format/planFile';
-import { LedgerExecutor } from '../../plans/ledger/ledgerExecutor';
+import { LedgerExecutor } from '../../plans/execute/ledgerExecutor';
 import type { EarlierDefects } from '../../plans/triage/earlier';
 import { Random } from '../../time/random';
 import { runTest, type MakeCluster, type RunTestOptions } from '../../stage';

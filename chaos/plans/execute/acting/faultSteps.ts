@@ -9,7 +9,7 @@ import { Random } from '../../../time/random';
 import { Undecided } from '../../../stage';
 import { maskedName } from '../../../cluster/targets/fileCalls/fileGate';
 import { arm, withState } from '../../faults/inject';
-import { faultsAtCalls, isAtMessage, selectsCall } from '../../faults/shapes';
+import { faultsAtCalls, isAtMessage, selectsCall } from '../../format/faultShapes';
 import { nameOfFlag } from '../../format/flags';
 import { kinds } from '../../format/kinds';
 import type { FaultName, MemberChoice, Plan, RequestStep, Step, StepOf } from '../../format/plan';

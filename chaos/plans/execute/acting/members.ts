@@ -9,7 +9,7 @@ import { snapshotsInstalled } from '../../../stage/gauges/snapshotLog';
 import { watchForPanic } from '../../../cluster/targets/logs/logFiles';
 import { pollUntil } from '../../../time/wait';
 import { injectLasting } from '../../faults/inject';
-import { lastingFaults, type Healing, type LastingFault } from '../../faults/shapes';
+import { lastingFaults, type Healing, type LastingFault } from '../../format/faultShapes';
 import { kinds } from '../../format/kinds';
 import type { FaultName, MemberChoice } from '../../format/plan';
 import type { Role } from '../../format/symptoms';

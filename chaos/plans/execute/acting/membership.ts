@@ -9,7 +9,7 @@ import { memberListAt } from '../sending/memberList';
 import { expectJoining } from './joining';
 import type { Members } from './members';
 import type { Execution } from '../execution';
-import type { Reply } from '../sending/reply';
+import type { Reply } from '../checking/reply';
 import { promoteUnstarted } from './unsafeChanges';
 
 type MembershipStep = StepOf<(typeof membershipChanges)[number]>;

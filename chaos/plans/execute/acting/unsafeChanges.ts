@@ -5,7 +5,7 @@ import { CaseFailure } from '../failure';
 import { memberListAt } from '../sending/memberList';
 import type { Members } from './members';
 import type { Execution } from '../execution';
-import type { Reply } from '../sending/reply';
+import type { Reply } from '../checking/reply';
 
 /** A change that does not apply to the cluster as it is now has no request. */
 type Changes = Readonly<Record<string, (() => Promise<Reply>) | false | undefined>>;

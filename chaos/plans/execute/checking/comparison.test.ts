@@ -4,7 +4,7 @@ import type { Request } from '../../format/plan';
 import type { Symptom } from '../../format/symptoms';
 import { emptyState, type Outcome } from './expected';
 import { symptomOf } from './responses';
-import type { Reply } from '../sending/reply';
+import type { Reply } from './reply';
 
 function symptom(
   request: Request,

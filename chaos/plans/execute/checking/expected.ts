@@ -37,7 +37,7 @@ import { isEtcdRequest, type AlarmName } from '../../format/requestShapes';
 import type { Symptom } from '../../format/symptoms';
 import { errorsOfChanges, errorsOfCauses, type RejectionCause } from './expectedErrors';
 import { mayOverlap, symptomOfOverlap } from './overlaps';
-import type { Reply } from '../sending/reply';
+import type { Reply } from './reply';
 
 export interface State {
   readonly kv: NaiveModel;

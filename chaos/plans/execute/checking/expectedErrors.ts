@@ -2,7 +2,7 @@
 import type { RuleChange } from '../../../../models/etcd/accessRules';
 import { etcdErrors } from '../../../../src/etcd/client/etcdErrors';
 import type { AlarmName } from '../../format/requestShapes';
-import type { Reply } from '../sending/reply';
+import type { Reply } from './reply';
 
 export type RejectionCause = 'permissions' | 'limits' | AlarmName | 'validity';
 

@@ -5,9 +5,9 @@ import { access } from '../../draw/requests';
 import { emptyState, inspectionsOf } from './expected';
 import { Model } from './model';
 import { failureOfMismatch, type Exchange } from './responses';
-import type { Reply } from '../sending/reply';
+import type { Reply } from './reply';
 import { failureOfWatch } from './watchEvents';
-import type { Watch } from '../sending/watches';
+import type { RecordedWatch } from './recordedWatch';
 
 const served = (revision: number, value = {}): Reply => ({ type: 'served', revision, value });
 const rejected = (error = 'no'): Reply => ({
@@ -215,16 +215,16 @@ it('with other writers, the model accepts gaps in revisions but no step back', (
 const [one, two] = [pair('1', 2), pair('1', 3, 2, 2)].map((kv) => ({ type: 'put', kv }) as const);
 const second = { ...two!, prevKv: one!.kv };
 
-it.each<[string | undefined, Partial<Watch>]>([
-  [undefined, { events: [one!, second], marks: [{ revision: 2, count: 1 }] }],
+it.each<[string | undefined, Partial<RecordedWatch>]>([
+  [undefined, { events: [one!, second], notifications: [{ revision: 2, count: 1 }] }],
   [undefined, { events: [one!], stream: { hasEnded: true } as never }],
   ['watch:stalled', { events: [one!] }],
   ['watch:missed', { events: [second] }],
   ['watch:duplicates', { events: [one!, one!] }],
   ['watch:wrongStart', { events: [one!, second], start: 3 }],
   ['watch:previous', { events: [one!, two!] }],
-  ['watch:progress', { events: [one!, second], marks: [{ revision: 3, count: 1 }] }],
-  ['watch:regress', { events: [one!, second], marks: [{ revision: 2, count: 2 }] }],
+  ['watch:progress', { events: [one!, second], notifications: [{ revision: 3, count: 1 }] }],
+  ['watch:regress', { events: [one!, second], notifications: [{ revision: 2, count: 2 }] }],
   ['watch-cancelled', { cancellation: { reason: '', compacted: 3 } }],
 ])('a watch is judged as %s', (symptom, changes) => {
   const { model } = modelAfter([
@@ -232,16 +232,29 @@ it.each<[string | undefined, Partial<Watch>]>([
     [put, served(3)],
   ]);
   const request = { f: 'watch', key: 'a', value: { prevKv: true } };
-  const watch = { request, stream: {}, start: 2, events: [], marks: [], ...changes } as Watch;
+  const watch = {
+    request,
+    stream: {},
+    start: 2,
+    events: [],
+    notifications: [],
+    ...changes,
+  } as RecordedWatch;
   expect(failureOfWatch(watch, model)?.symptom).toBe(symptom);
 });
 
 it('a watch fails with a trait of its own if only its first events lack previous values', () => {
   const { model } = modelAfter([2, 3, 4].map((revision): Row => [put, served(revision)]));
   const third = { type: 'put', kv: pair('1', 4, 3, 2) } as const;
-  const failureWith = (...events: Watch['events']) => {
+  const failureWith = (...events: RecordedWatch['events']) => {
     const request = { f: 'watch', key: 'a', value: { prevKv: true } };
-    const watch = { request, stream: {}, start: 2, events, marks: [] } as unknown as Watch;
+    const watch = {
+      request,
+      stream: {},
+      start: 2,
+      events,
+      notifications: [],
+    } as unknown as RecordedWatch;
     return failureOfWatch(watch, model);
   };
   expect(failureWith(one!, two!, { ...third, prevKv: two!.kv })).toMatchObject({

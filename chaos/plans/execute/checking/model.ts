@@ -36,7 +36,7 @@ import {
   type State,
 } from './expected';
 import { symptomOf, type Exchange, type Mismatch, type ModelOptions } from './responses';
-import { isAnswer } from '../sending/reply';
+import { isAnswer } from './reply';
 import { Retention } from './retention';
 
 interface Candidate {

@@ -18,12 +18,12 @@ import type { Request, RequestStep } from '../../format/plan';
 import { alarmNames, isEtcdRequest } from '../../format/requestShapes';
 import { isSelfExplaining, type Difference, type Symptom } from '../../format/symptoms';
 import { hasOperations } from '../../draw/transactions';
-import { withoutPadding } from '../../format/traits';
 import { differencesIn } from './comparison';
 import type { Call, Outcome } from './expected';
 import { COMPACTED, describeErrors, isAmong, type RejectionCause } from './expectedErrors';
 import { CaseFailure, type Failure } from '../failure';
-import type { Reply } from '../sending/reply';
+import type { Reply } from './reply';
+import { withoutPadding } from '../../format/describe';
 
 export interface Exchange extends Call {
   readonly reply: Reply;

@@ -9,17 +9,17 @@ import { reasonIn, type Namespace } from '../../../../src/etcd/client';
 import { correctEvents, type Correct } from '../../../stage/script/correct';
 import { Undecided } from '../../../stage';
 import type { Symptom } from '../../format/symptoms';
-import { describePlanned, withoutPadding } from '../../format/traits';
 import type { Failure } from '../failure';
 import type { Model } from './model';
 import { comparedFieldsOf } from './responses';
-import type { Watch } from '../sending/watches';
+import type { RecordedWatch } from './recordedWatch';
+import { describePlanned, withoutPadding } from '../../format/describe';
 
 /** A message lists only the last events, since a difference is at the end. */
 const LISTED_MAX = 3;
 
 /** Returns what is wrong with a watch in every state of the model. A timeout may still pass. */
-export function failureOfWatch(watch: Watch, model: Model): Failure | undefined {
+export function failureOfWatch(watch: RecordedWatch, model: Model): Failure | undefined {
   // The API does not define the events of a watch from a negative revision.
   if (watch.request.value.revision! < 0) return undefined;
   if (model.adoptedAt > 0 && watch.start <= model.adoptedAt) return undefined;
@@ -30,7 +30,7 @@ export function failureOfWatch(watch: Watch, model: Model): Failure | undefined 
 
 /** Returns what a script must observe of a watch. */
 export function correctEventsOf(
-  watch: Watch,
+  watch: RecordedWatch,
   model: Model,
   namespace: Namespace,
 ): Correct | undefined {
@@ -41,8 +41,8 @@ export function correctEventsOf(
  * Checks what needs no model. A stream must stay open only if nothing has disturbed it.
  * @throws Undecided if its member was unavailable all the same.
  */
-export function failureOfStream(watch: Watch, isCalm: boolean): Failure | undefined {
-  const { request, stream, start, id, marks, cancellation } = watch;
+export function failureOfStream(watch: RecordedWatch, isCalm: boolean): Failure | undefined {
+  const { request, stream, start, id, notifications, cancellation } = watch;
   const failed = (
     symptom: Symptom,
     actual: string,
@@ -62,7 +62,7 @@ export function failureOfStream(watch: Watch, isCalm: boolean): Failure | undefi
     return { ...failed(`watch:${kind!.kind}`, actual, expected, kind), traits };
   }
   const early =
-    isCalm && request.value.revision && marks.find(({ revision }) => revision < start - 1);
+    isCalm && request.value.revision && notifications.find(({ revision }) => revision < start - 1);
   if (early) {
     const actual = `progress up to revision ${early.revision}`;
     return failed('early-progress', actual, `at least ${start - 1}`, findingKinds.wrongStart);
@@ -82,7 +82,7 @@ class Comparison {
 
   constructor(
     private readonly kv: NaiveModel,
-    private readonly watch: Watch,
+    private readonly watch: RecordedWatch,
     private readonly model: Model,
   ) {
     const { key, value } = watch.request;
@@ -158,7 +158,7 @@ class Comparison {
   }
 
   private wrongProgress(): Failure | undefined {
-    for (const { revision, count } of this.watch.marks) {
+    for (const { revision, count } of this.watch.notifications) {
       const last = this.got[count - 1];
       const next = this.got[count] ?? this.due[count];
       const notice = `progress up to revision ${revision}`;

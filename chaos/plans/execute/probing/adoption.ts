@@ -11,7 +11,7 @@ import type { RangeOutput } from '../../../../src/history';
 import { isBulkLease, LONG_TTL_SECONDS } from '../../format/plan';
 import { NoContents, type ContentsReader } from './contents';
 import type { Model } from '../checking/model';
-import type { Reply } from '../sending/reply';
+import type { Reply } from '../checking/reply';
 import type { Execution } from '../execution';
 import { allAlarms, grantOf } from '../sending/sender';
 

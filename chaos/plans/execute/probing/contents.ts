@@ -6,18 +6,18 @@ import { AuthService, LeaseService, MaintenanceService } from '../../../../src/a
 import { plainMessage, toText } from '../../../../src/etcd/client';
 import { mapFields, op, type EtcdKeyValue, type RequestOf } from '../../../../src/history';
 import { abbreviateHuge } from '../../calls/text';
-import type { FeatureName } from '../../draw/features';
 import { kinds } from '../../format/kinds';
 import { isBulkLease } from '../../format/plan';
 import type { StatePart } from '../../format/symptoms';
 import { ResponsiveTime } from '../../../time/clock';
-import { withoutPadding } from '../../format/traits';
 import { CaseFailure } from '../failure';
 import { memberListAt } from '../sending/memberList';
 import { CATCH_UP_MS } from './missedWrites';
 import type { Execution } from '../execution';
-import type { Reply } from '../sending/reply';
+import type { Reply } from '../checking/reply';
 import { allAlarms, backgroundKeys } from '../sending/sender';
+import type { FeatureName } from '../../format/features';
+import { withoutPadding } from '../../format/describe';
 
 /** The parts that change only by a request, and not by an expiry or a full quota. */
 const lastingParts: readonly StatePart[] = [

@@ -6,7 +6,7 @@ import { AlarmType, type AlarmMember, type StatusResponse } from '../../../../sr
 import { reasonIn, type Method } from '../../../../src/etcd/client';
 import { sendHttp, urlAt, type HttpResponse } from '../../../../src/etcd/client/http';
 import { op } from '../../../../src/history';
-import { lastingFaults } from '../../faults/shapes';
+import { lastingFaults } from '../../format/faultShapes';
 import { kinds } from '../../format/kinds';
 import { CaseFailure, type Failure } from '../failure';
 import type { Members } from '../acting/members';

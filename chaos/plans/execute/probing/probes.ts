@@ -6,11 +6,10 @@ import { findingKinds } from '../../../../models';
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import type { OutputOf } from '../../../../src/history';
 import { create } from '../../../../src/etcd/kubernetes/requests';
-import { faultsHealedBy } from '../../faults/shapes';
+import { faultsHealedBy } from '../../format/faultShapes';
 import type { Limits } from '../../format/flags';
 import { kinds } from '../../format/kinds';
 import { passwords, SHORT_TTL_SECONDS, type Request } from '../../format/plan';
-import { describePlanned } from '../../format/traits';
 import { isAmong } from '../checking/expectedErrors';
 import { CaseFailure } from '../failure';
 import type { Concurrency } from '../concurrency';
@@ -20,6 +19,7 @@ import { describeReply } from '../checking/responses';
 import { REQUEST_MS, type Execution } from '../execution';
 import { disarm } from '../sending/sender';
 import type { Watches } from '../sending/watches';
+import { describePlanned } from '../../format/describe';
 
 const TOKEN_EXPIRY_MS = 2_500;
 const noLease = ['etcdserver: requested lease not found', 'lease not found'] as const;
@@ -132,8 +132,8 @@ export class Probes {
       failureTitle: 'An idle watch got no progress notification',
     };
     await execution.expect({ kind, symptom: 'no-progress', expected }, () => {
-      const { marks, start } = watch;
-      if (watch.stream.hasEnded || marks.some(({ revision }) => revision >= start))
+      const { notifications, start } = watch;
+      if (watch.stream.hasEnded || notifications.some(({ revision }) => revision >= start))
         return undefined;
       if (!notifiesOften) watch.stream.call.requestProgress();
       return `a watch at ${execution.names[member]} gets none`;

@@ -16,7 +16,7 @@ import type { ProgressKind } from '../../format/symptoms';
 import { emptyWrite, type Members, type Moment } from '../acting/members';
 import { REQUEST_MS, type Execution } from '../execution';
 import { CaseFailure, type Failure } from '../failure';
-import { isAnswer, type Reply } from '../sending/reply';
+import { isAnswer, type Reply } from '../checking/reply';
 import { creation, KEYS } from '../sending/traffic/collisions';
 import type { TrafficStore } from '../sending/traffic/trafficStore';
 

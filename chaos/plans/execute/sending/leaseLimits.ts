@@ -1,9 +1,9 @@
 /** Checks what a case assumes of its long leases: they have the planned ids, and outlast it. */
 import type { OutputOf } from '../../../../src/history';
 import { SHORT_LEASE, type Request } from '../../format/plan';
-import { leasesIn } from '../../format/traits';
 import type { Failure } from '../failure';
-import type { Reply } from './reply';
+import type { Reply } from '../checking/reply';
+import { leasesIn } from '../../format/features';
 
 export class LeaseLimits {
   private firstExpiryMs = Infinity;

@@ -2,7 +2,7 @@
 import { ClusterService, type Member } from '../../../../src/api';
 import { kinds } from '../../format/kinds';
 import { CaseFailure } from '../failure';
-import type { Reply } from './reply';
+import type { Reply } from '../checking/reply';
 import type { Execution } from '../execution';
 
 /** Ends the case if two members share a peer URL, since later steps could not tell them apart. */

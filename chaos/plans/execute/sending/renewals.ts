@@ -2,7 +2,7 @@
 import type { KeepAliveStream, RequestOptions } from '../../../../src/etcd/client';
 import { pause } from '../../../time/wait';
 import type { Request } from '../../format/plan';
-import type { Reply } from './reply';
+import type { Reply } from '../checking/reply';
 import type { Sender } from './sender';
 
 export class Renewals {

@@ -1,8 +1,8 @@
 /** Formats a request and its reply as a line of a case's trace. */
 import type { Addressed } from '../../format/plan';
-import { describePlanned } from '../../format/traits';
-import type { Reply } from './reply';
+import type { Reply } from '../checking/reply';
 import { describeReply, type Exchange } from '../checking/responses';
+import { describePlanned } from '../../format/describe';
 
 /** A request of a concurrent group gets its times in that group, which show what overlapped. */
 export function describeExchange(

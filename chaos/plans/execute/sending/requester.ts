@@ -11,9 +11,8 @@ import {
   type Request,
   type RequestStep,
 } from '../../format/plan';
-import { preconditionsOf } from '../../format/preconditions';
+import { preconditionsOf } from './preconditions';
 import { isSelfExplaining } from '../../format/symptoms';
-import { describePlanned } from '../../format/traits';
 import { Contention } from './contention';
 import { inspectionsOf, isAnsweredLocally, mayWrite } from '../checking/expected';
 import { CaseFailure, type KnownFailures } from '../failure';
@@ -21,7 +20,7 @@ import { waitForKey } from './keyWait';
 import type { Members } from '../acting/members';
 import type { Recorded } from '../checking/replay/recording';
 import type { Model, Suspicion } from '../checking/model';
-import { mayTakeLong } from '../needs';
+import { mayTakeLong } from '../clusters/needs';
 import { describeExchange, describeRoute } from './requestLines';
 import {
   assertExpected,
@@ -31,8 +30,9 @@ import {
   type Exchange,
 } from '../checking/responses';
 import { EXIT_DELAY_MS, REQUEST_MS, type Execution } from '../execution';
-import { isAnswer, type Reply } from './reply';
+import { isAnswer, type Reply } from '../checking/reply';
 import type { Watches } from './watches';
+import { describePlanned } from '../../format/describe';
 
 interface Sent extends Exchange, Addressed {
   /** The reply itself. `reply` is void in its place if it proves nothing. */

@@ -35,7 +35,7 @@ import { claimCompaction } from './compactionClaim';
 import { LeaseLimits } from './leaseLimits';
 import { nameOfGrant, type Call } from '../checking/expected';
 import type { Failure as Deviation } from '../failure';
-import { replyOf, type Reply } from './reply';
+import { replyOf, type Reply } from '../checking/reply';
 
 type Pending = Promise<RequestOutcome<object>>;
 

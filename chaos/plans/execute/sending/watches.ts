@@ -15,47 +15,23 @@ import { op, mapFields } from '../../../../src/history';
 import { pauseResponsively } from '../../../time/wait';
 import { WatchAudit } from '../checking/watchAudit';
 import { FORGER, type Request, type StepOf } from '../../format/plan';
-import { describePlanned } from '../../format/traits';
 import type { Call } from '../checking/expected';
 import { Renewals } from './renewals';
 import { REQUEST_MS, type Execution } from '../execution';
-import type { Reply } from './reply';
+import type { Reply } from '../checking/reply';
+import { describePlanned } from '../../format/describe';
+import type { RecordedStream, RecordedWatch, WatchRequest } from '../checking/recordedWatch';
 
-type WatchRequest = Extract<Request, { f: 'watch' }>;
-
-export interface Watch {
-  readonly request: WatchRequest;
+export interface Watch extends RecordedWatch {
   readonly stream: Stream;
-  readonly id: bigint;
-  readonly sentMs: number;
-  /** The first revision whose events are due. */
-  readonly start: number;
-  readonly events: OracleEvent[];
-  /** Each progress notification, with the number of events that came before it. */
-  readonly marks: { readonly revision: number; readonly count: number }[];
-  /** Why the store cancelled the watch, unless the client had asked for that. */
-  cancellation?: { readonly reason: string; readonly compacted: number };
-  isUnwatched?: boolean;
-  /** Whether the last response announced a further fragment. */
-  isIncomplete?: boolean;
-  wasFragmented?: boolean;
-  /** The store's revision at the creation, and how many events had come when progress was asked. */
-  readonly createdAt: number;
-  countAtRequest?: number;
-  /** The first revision whose events came in several responses that were no fragments. */
-  splitRevision?: number;
 }
 
-interface Stream {
+interface Stream extends RecordedStream {
   readonly name: string | undefined;
-  readonly audit: WatchAudit;
   readonly member: number;
   readonly call: WatchStream;
   /** What to do with the responses to create requests, which come in order. */
   readonly creations: ((response: WatchResponse | string) => void)[];
-  hasEnded: boolean;
-  /** How the stream ended, unless the plan closed it. */
-  end?: WatchEnd;
 }
 
 /** Returns the events of a response, with the keys, leases and revisions of the plan. */
@@ -202,7 +178,7 @@ export class Watches implements Disposable {
           start,
           createdAt: revision,
           events: [],
-          marks: [],
+          notifications: [],
         });
         outcome = { type: 'ok', value: {}, revision: 0, memberId: 0n, clusterId: 0n, raftTerm: 0 };
       }
@@ -273,7 +249,7 @@ export class Watches implements Disposable {
       const compacted = compactRevision > 0n ? this.revisionOf(compactRevision) : 0;
       if (canceled) watch.cancellation = { reason: cancelReason, compacted };
       else if (events.length === 0)
-        watch.marks.push({
+        watch.notifications.push({
           revision: this.revisionOf(header?.revision),
           count: watch.events.length,
         });

@@ -1,7 +1,7 @@
 /** Applies a ledger step's rule to each Raft message, and fires its trigger once. */
 import { crashMember } from '../../../cluster/faults/fileCallTrap';
 import type { RaftMessage } from '../../../cluster/targets/intercepted';
-import type { KillAtMessage } from '../../faults/shapes';
+import type { KillAtMessage } from '../../format/faultShapes';
 import type { Testbed } from '../testbed';
 import { describeMessage, WireRules } from './wireRules';
 

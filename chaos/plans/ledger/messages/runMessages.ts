@@ -5,7 +5,7 @@
 import { counted, listed } from '../../../../src/base/helpers/words';
 import { resumePaused } from '../../../cluster/faults/healing';
 import type { Random } from '../../../time/random';
-import { faultsAtMessages } from '../../faults/shapes';
+import { faultsAtMessages } from '../../format/faultShapes';
 import type { Step, StepOf } from '../../format/plan';
 import type { StepOutcome } from '../outcome';
 import type { Testbed } from '../testbed';

@@ -4,12 +4,12 @@ import type { WatchResponse } from '../../../../src/api';
 import { groupBy, sum } from '../../../../src/base/helpers/lists';
 import { collectingTap, type WireCall } from '../../../../src/etcd/client/wireTap';
 import { hasFault, requestOf, type Plan } from '../../../plans/format/plan';
-import { describePlanned } from '../../../plans/format/traits';
 import { mayWrite } from '../../../plans/execute/checking/expected';
 import type { Observer, Execution } from '../../../plans/execute/execution';
 import { isDisturbed } from '../calls/admin';
 import { keyOf, type Fact } from '../facts';
 import { abridged, seenIn } from '../observe';
+import { describePlanned } from '../../../plans/format/describe';
 
 interface Sent {
   readonly request: string;

@@ -7,16 +7,15 @@ import fc from 'fast-check';
 import { rangeOfAllKeys } from '../../../../models/oracle/requests';
 import { crashFinding } from '../../../stage/checks/crash';
 import { plansOf, suits } from '../../../plans/draw/drawPlan';
-import type { FeatureName } from '../../../plans/draw/features';
 import { objectList } from '../../../plans/draw/requests';
-import { fitted, withRejectedFeatures } from '../../../plans/format/fit';
+import { fitted, withRejectedFeatures } from '../../../plans/draw/fit';
 import { offeredFlags } from '../../../plans/format/flags';
 import { hasFault, isOpaque, restart, type Plan, type Step } from '../../../plans/format/plan';
 import { planText, readPlan, SAVED_FOLDER } from '../../../plans/format/planFile';
-import { featuresOfStep } from '../../../plans/format/traits';
 import { Unsupported } from '../../../stage';
 import type { Part } from '../facts';
 import { PlanRecorder } from './planRecorder';
+import { featuresOfStep, type FeatureName } from '../../../plans/format/features';
 
 const DRAWN_COUNT = 10;
 const STEPS_MAX = 100;

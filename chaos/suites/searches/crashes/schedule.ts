@@ -8,7 +8,7 @@
 import { sum } from '../../../../src/base/helpers/lists';
 import type { DiskModel } from '../../../../src/base/disk/crashState';
 import type { CallFault } from '../../../cluster/faults/fileCallTrap';
-import type { FaultAtCall } from '../../../plans/faults/shapes';
+import type { FaultAtCall } from '../../../plans/format/faultShapes';
 import type { ActivityName } from '../../../plans/format/ledgerSteps';
 import type { StepOutcome, Trace } from '../../../plans/ledger/outcome';
 import type { Random } from '../../../time/random';

@@ -1,6 +1,6 @@
 /** Chooses the plans of a crash sweep for clusters of one size. */
 import { callFaults } from '../../../cluster/faults/fileCallTrap';
-import type { FaultAtCall } from '../../../plans/faults/shapes';
+import type { FaultAtCall } from '../../../plans/format/faultShapes';
 import type { ActivityName } from '../../../plans/format/ledgerSteps';
 import type { ClusterPlan } from '../../../plans/format/plan';
 import type { Trace } from '../../../plans/ledger/outcome';

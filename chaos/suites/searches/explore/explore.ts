@@ -17,7 +17,7 @@ import { Workers } from '../../harness/workers';
 import { derivedPlans } from '../../../plans/draw/derive';
 import { plans } from '../../../plans/draw/drawPlan';
 import { trafficPlans } from '../../../plans/draw/traffic';
-import { fitted, fittedOrReason, withRejectedFeatures } from '../../../plans/format/fit';
+import { fitted, fittedOrReason, withRejectedFeatures } from '../../../plans/draw/fit';
 import type { Plan } from '../../../plans/format/plan';
 import { readPlan } from '../../../plans/format/planFile';
 import { isAccepted } from '../../../plans/search/controls';

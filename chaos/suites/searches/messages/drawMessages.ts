@@ -7,7 +7,7 @@
  */
 import { MIB } from '../../../../src/base/helpers/sizes';
 import { isRepeatable, messageKinds, type MessageKind } from '../../../cluster/targets/intercepted';
-import type { KillAtMessage } from '../../../plans/faults/shapes';
+import type { KillAtMessage } from '../../../plans/format/faultShapes';
 import type { Step, StepOf } from '../../../plans/format/plan';
 import type { Random } from '../../../time/random';
 

@@ -1,8 +1,8 @@
 /** The fixed edge-case calls cover every RPC, every enum value and every unusual field. */
 import { enumSizes, messageTraits } from '../../../plans/calls/text';
-import { describePlanned } from '../../../plans/format/traits';
 import { edgeCaseCalls } from './edgeCases';
 import { rpcs } from '../../../plans/calls/rpcs';
+import { describePlanned } from '../../../plans/format/describe';
 
 const calls = edgeCaseCalls()
   .flat()

@@ -5,11 +5,11 @@
  */
 import fc from 'fast-check';
 import { plainMessage } from '../../../../src/etcd/client';
-import type { Sequence } from '../../../plans/draw/sequences';
 import { rpcs } from '../../../plans/calls/rpcs';
 import { extremeMessages, messageTraits, simplerMessages } from '../../../plans/calls/text';
 import { restart, type Step } from '../../../plans/format/plan';
 import { alarmNames } from '../../../plans/format/requestShapes';
+import type { Sequence } from '../../../plans/format/sequence';
 
 type Call = Extract<Step, { readonly f: 'call' }>;
 

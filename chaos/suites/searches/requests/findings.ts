@@ -9,13 +9,11 @@ import {
 } from '../../../../models';
 import type { Controls } from '../../../../models/controls';
 import { crashFinding } from '../../../stage/checks/crash';
-import type { Sequence } from '../../../plans/draw/sequences';
 import { kinds } from '../../../plans/format/kinds';
 import { isFault, isRequest, requestOf } from '../../../plans/format/plan';
 import { featuresOf } from '../../../plans/format/requestFeatures';
 import { isUsual, traitsOf, type Traits } from '../../../plans/format/requestTraits';
 import { phraseOf } from '../../../plans/format/symptoms';
-import { describePlanned } from '../../../plans/format/traits';
 import { titleOf } from '../../../plans/execute/titles';
 import { triggerOf } from '../../../plans/search/results';
 import {
@@ -27,6 +25,8 @@ import {
   sequenceNamesOf,
 } from '../../../plans/search/sequenceNames';
 import type { Counterexample, Defect } from '../../../plans/triage/defects';
+import type { Sequence } from '../../../plans/format/sequence';
+import { describePlanned } from '../../../plans/format/describe';
 
 /** Whether the only unusual part of a failing plan is a final read with no upper bound. */
 export function isOpenRangeFailure(defect: Counterexample): boolean {

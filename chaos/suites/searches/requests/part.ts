@@ -1,7 +1,7 @@
 /** Chooses the plans for one check of `requests`, and counts what they have shown. */
 import fc from 'fast-check';
 import type { Check } from '../../../../models/check';
-import { confineToOwnKeys, forLiveCluster, type Sequence } from '../../../plans/draw/sequences';
+import { confineToOwnKeys, forLiveCluster } from '../../../plans/draw/sequences';
 import type { Plan } from '../../../plans/format/plan';
 import type { CaseResult } from '../../../plans/execute/caseResult';
 import type { Failure } from '../../../plans/execute/failure';
@@ -11,6 +11,7 @@ import type { Result } from '../../../plans/triage/investigation';
 import type { Random } from '../../../time/random';
 import { isOpenRangeFailure } from './findings';
 import { planOf } from './plans';
+import type { Sequence } from '../../../plans/format/sequence';
 
 export interface PartOptions {
   readonly check: Check;

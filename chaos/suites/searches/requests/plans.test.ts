@@ -1,6 +1,6 @@
 import { op } from '../../../../src/history';
 import { isRequest } from '../../../plans/format/plan';
-import { preconditionsOf } from '../../../plans/format/preconditions';
+import { preconditionsOf } from '../../../plans/execute/sending/preconditions';
 import { planOf } from './plans';
 
 const put = op.put('a', '1', { lease: '1' });

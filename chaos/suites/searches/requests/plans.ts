@@ -4,11 +4,12 @@ import { join } from 'node:path';
 import type { Check } from '../../../../models/check';
 import { NaiveModel } from '../../../../models/oracle/naiveModel';
 import { mapFields, op } from '../../../../src/history';
-import { isModelStep, readOwnKeys, type Sequence } from '../../../plans/draw/sequences';
+import { readOwnKeys } from '../../../plans/draw/sequences';
 import { implicitLeases, isRequest, type Plan } from '../../../plans/format/plan';
 import { readPlan, SAVED_FOLDER } from '../../../plans/format/planFile';
 import { isEtcdRequest } from '../../../plans/format/requestShapes';
-import { leasesIn } from '../../../plans/format/traits';
+import { isModelStep, type Sequence } from '../../../plans/format/sequence';
+import { leasesIn } from '../../../plans/format/features';
 
 /** Returns the steps of the saved plans with which the search for a check begins. */
 export function savedSequences({ id }: Check): readonly Sequence[] {

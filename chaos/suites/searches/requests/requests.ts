@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { groupDigits, type CheckResult, type TargetReport } from '../../../../reports';
 import { sum } from '../../../../src/base/helpers/lists';
 import type { Scope } from '../../../plans/draw/drawPlan';
-import { fittedOrReason, withRejectedFeatures } from '../../../plans/format/fit';
+import { fittedOrReason, withRejectedFeatures } from '../../../plans/draw/fit';
 import { kinds } from '../../../plans/format/kinds';
 import type { Executor } from '../../../plans/execute/executor';
 import { withoutFlaws } from '../../../plans/search/avoidance';
@@ -28,7 +28,7 @@ import { agreementCheck, responsesCheck, durabilityCheck, rawCallsCheck } from '
 import { requestsFinding } from './findings';
 import { Part } from './part';
 import { savedSequences } from './plans';
-import { anySequences, sequences, type Sequence } from '../../../plans/draw/sequences';
+import { anySequences, sequences } from '../../../plans/draw/sequences';
 import {
   hangsWithoutFaults,
   inconclusiveResults,
@@ -36,6 +36,7 @@ import {
   requestsResults,
   type Found,
 } from './results';
+import type { Sequence } from '../../../plans/format/sequence';
 
 export interface RequestsOptions {
   /** The search stops after this many findings. Default 16, since nobody reads a longer list. */

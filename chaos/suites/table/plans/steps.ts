@@ -3,7 +3,6 @@ import { getOrInsert } from '../../../../models/lookups';
 import { NaiveModel } from '../../../../models/oracle/naiveModel';
 import { FROM_KEY, prefixEnd } from '../../../../src/etcd/client';
 import { mapFields, type EtcdRequest } from '../../../../src/history';
-import { isModelStep } from '../../../plans/draw/sequences';
 import { isRequest, requestOf, type Request, type Step } from '../../../plans/format/plan';
 import { isTxnOperation } from '../../../plans/format/requestShapes';
 import { ifSupported } from '../assertions';
@@ -13,6 +12,7 @@ import type { RowDefinition } from '../rowDefinition';
 import { FAR_AHEAD } from '../rows/againstModel';
 import { withoutStems } from '../values';
 import { Watcher } from '../watcher';
+import { isModelStep } from '../../../plans/format/sequence';
 
 type Steps = readonly Step[];
 

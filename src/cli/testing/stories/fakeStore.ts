@@ -7,13 +7,13 @@ import fc from 'fast-check';
 import { kinds } from '../../../../chaos/plans/format/kinds';
 import type { Plan, Step } from '../../../../chaos/plans/format/plan';
 import { isTxnOperation } from '../../../../chaos/plans/format/requestShapes';
-import { featuresOfCluster, featuresOfStep } from '../../../../chaos/plans/format/traits';
 import type { CaseResult } from '../../../../chaos/plans/execute/caseResult';
 import { failureOfCrash, type Failure } from '../../../../chaos/plans/execute/failure';
 import type { RunOptions } from '../../../../chaos/plans/execute/executor';
 import type { Random } from '../../../../chaos/time/random';
 import { findingKinds } from '../../../../models';
 import { leavesOf } from '../../../history';
+import { featuresOfCluster, featuresOfStep } from '../../../../chaos/plans/format/features';
 
 function hasOperation(step: Step, f: string, option?: string): boolean {
   const request = step.f === 'rangeStream' ? ({ ...step, f: 'range' } as const) : step;

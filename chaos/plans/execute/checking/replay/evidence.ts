@@ -2,10 +2,10 @@
 import { describeKv, quoted } from '../../../../../models/etcd/etcdDescribe';
 import type { OracleEvent } from '../../../../../models/oracle/naiveModel';
 import type { EtcdKeyValue } from '../../../../../src/history';
-import { describePlanned, withoutPadding } from '../../../format/traits';
 import type { Failure } from '../../failure';
 import { comparedFieldsOf, describeReply, type ModelOptions } from '../responses';
 import type { Recorded } from './recording';
+import { describePlanned, withoutPadding } from '../../../format/describe';
 
 /** A failure, with the lines that prove it. */
 export interface Violation {

@@ -3,7 +3,7 @@ import type { OracleEvent } from '../../../../../models/oracle/naiveModel';
 import { executedBy, type EtcdKeyValue, type RangeOutput } from '../../../../../src/history';
 import { isOpaque, type Request, type RequestStep } from '../../../format/plan';
 import { isTxnOperation } from '../../../format/requestShapes';
-import type { Reply } from '../../sending/reply';
+import type { Reply } from '../reply';
 import { mayWrite } from '../expected';
 import type { Exchange } from '../responses';
 

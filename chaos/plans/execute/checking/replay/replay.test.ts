@@ -1,6 +1,6 @@
 import { create, get, update } from '../../../../../src/etcd/kubernetes/requests';
 import { op, type EtcdKeyValue } from '../../../../../src/history';
-import type { Reply } from '../../sending/reply';
+import type { Reply } from '../reply';
 import { recordingAt, type WatchBatch } from './recording';
 import { replay } from './replay';
 import { lost, modelOptions, RecordedStore } from './testing/recordings';

@@ -4,7 +4,6 @@ import { OracleRejection } from '../../../../../models/oracle/naiveModel';
 import { covers, leavesOf, type EtcdRequest } from '../../../../../src/history';
 import { kinds } from '../../../format/kinds';
 import { headerSymptoms } from '../../../format/symptoms';
-import { describePlanned } from '../../../format/traits';
 import type { Failure } from '../../failure';
 import { emptyState, type Outcome } from '../expected';
 import { mayBeStale } from '../model';
@@ -19,6 +18,7 @@ import { describeEvents, describeKeys, describeRecorded, type Violation } from '
 import type { Facts } from './facts';
 import { hasWritten, isServedKeyRequest, type Recorded, type Served } from './recording';
 import type { Replayed } from './timeline';
+import { describePlanned } from '../../../format/describe';
 
 /** A response is `unknown` if the recording does not say what the right one was. */
 type Verdict = Violation | 'right' | 'unknown';

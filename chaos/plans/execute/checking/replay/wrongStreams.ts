@@ -10,7 +10,7 @@ import type { Operation, WatchEvent, WatchLog } from '../../../../../src/history
 import { counterexampleOf } from '../../../../stage/checks/ruleCheckResult';
 import { isEtcdRequest } from '../../../format/requestShapes';
 import type { Symptom } from '../../../format/symptoms';
-import { isAnswer } from '../../sending/reply';
+import { isAnswer } from '../reply';
 import { mayOverlap } from '../overlaps';
 import { changesOf } from './changeLog';
 import { describeEvents, type Violation } from './evidence';

@@ -8,7 +8,7 @@ import { pause } from '../../../../time/wait';
 import type { StepOf } from '../../../format/plan';
 import type { Members } from '../../acting/members';
 import type { Execution } from '../../execution';
-import { isAnswer, type Reply } from '../reply';
+import { isAnswer, type Reply } from '../../checking/reply';
 import { EtcdCollisions, KubernetesCollisions, type Collisions } from './collisions';
 import type { TrafficStore } from './trafficStore';
 

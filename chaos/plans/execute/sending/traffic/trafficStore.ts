@@ -16,7 +16,7 @@ import {
 } from '../../checking/replay/recording';
 import type { Execution } from '../../execution';
 import { ChangeWatches } from '../changeWatches';
-import { isAnswer, type Reply } from '../reply';
+import { isAnswer, type Reply } from '../../checking/reply';
 import { Sender } from '../sender';
 import { creation, KEYS, type View } from './collisions';
 

@@ -3,7 +3,7 @@ import { NaiveModel, OracleRejection } from '../../../../../../models/oracle/nai
 import { rangeOfAllKeys } from '../../../../../../models/oracle/requests';
 import type { TxnOperation, Write } from '../../../../../../src/history';
 import { limitsOf } from '../../../../format/flags';
-import type { Reply } from '../../../sending/reply';
+import type { Reply } from '../../reply';
 import type { Recorded, RecordedWatch, Recording } from '../recording';
 import { replay, type ReplayResult } from '../replay';
 

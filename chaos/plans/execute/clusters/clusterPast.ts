@@ -1,7 +1,7 @@
 /** Joins the plans that a cluster has run into one, since a failure may need any of them. */
-import type { Namespace } from '../../../src/etcd/client';
-import { mapFields } from '../../../src/history';
-import type { Step } from '../format/plan';
+import type { Namespace } from '../../../../src/etcd/client';
+import { mapFields } from '../../../../src/history';
+import type { Step } from '../../format/plan';
 
 /** A longer plan would be too slow to replay and to shrink. */
 const STEPS_MAX = 1_500;

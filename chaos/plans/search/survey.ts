@@ -3,12 +3,13 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { profiles } from '../../stage/workloads/profile';
 import type { Stage, TestContext } from '../../stage';
 import type { Cluster, FlagChoices } from '../../cluster/targets/target';
-import { suits, type Scope } from './drawPlan';
-import { featureNames, features, type FeatureName } from './features';
+import { suits, type Scope } from '../draw/drawPlan';
+import { featureNames, features } from '../draw/features';
 import { offeredFlags } from '../format/flags';
 import { requestOf } from '../format/plan';
 import type { ExecutorOptions } from '../execute/executor';
 import { Sender } from '../execute/sending/sender';
+import type { FeatureName } from '../format/features';
 
 const SAMPLE_MS = 10_000;
 const clusterSizes = [1, 3, 5];

@@ -2,12 +2,12 @@
 import { isSentByKubernetes } from '../../../models';
 import { counted } from '../../../src/base/helpers/words';
 import { Unsupported } from '../../stage';
-import { harmless, suits, type Scope } from '../draw/drawPlan';
-import { featureNames, features as allFeatures, type FeatureName } from '../draw/features';
-import { respelled, settable } from './flags';
-import { excessIn } from './limits';
-import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from './plan';
-import { featuresOfCluster, featuresOfStep, leasesIn } from './traits';
+import { harmless, suits, type Scope } from './drawPlan';
+import { featureNames, features as allFeatures } from './features';
+import { respelled, settable } from '../format/flags';
+import { excessIn } from '../format/limits';
+import { implicitLeases, isOpaque, isRequest, type Plan, type Step } from '../format/plan';
+import { leasesIn, featuresOfCluster, featuresOfStep, type FeatureName } from '../format/features';
 
 /** Whether a step that no search draws could reach the leases or watches of other clients. */
 function mayAffectOthers(step: Step): boolean {

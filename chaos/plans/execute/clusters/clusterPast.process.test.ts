@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { op } from '../../../src/history';
-import { soloClusters } from '../../suites/searches/requests/testing/soloCluster';
-import type { Step } from '../format/plan';
-import { Executor } from './executor';
+import { op } from '../../../../src/history';
+import { soloClusters } from '../../../suites/searches/requests/testing/soloCluster';
+import type { Step } from '../../format/plan';
+import { Executor } from '../executor';
 
 const directory = mkdtempSync(join(tmpdir(), 'crucible-past-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));

@@ -15,16 +15,16 @@ import { Stage, Unsupported, type MakeCluster, type ProvenFinding } from '../../
 import { isNotCapable } from '../../cluster/targets/target';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import type { Plan, Step } from '../format/plan';
-import { keepLogs, noCounts, type CaseResult } from '../execute/caseResult';
-import type { Failure } from '../execute/failure';
-import { Pool } from '../execute/pool';
-import { runMessages } from './messages/runMessages';
-import type { StepOutcome } from './outcome';
-import { attemptIn, stateOf, stepsOfAttempt } from './points';
-import { runAttempt, traceActivity } from './runActivity';
-import { runDamage } from './runDamage';
-import { sweepChecks, sweepOf, sweepOfStep, sweepOptions } from './sweeps';
-import { Testbed } from './testbed';
+import { keepLogs, noCounts, type CaseResult } from './caseResult';
+import type { Failure } from './failure';
+import { Pool } from './clusters/pool';
+import { runMessages } from '../ledger/messages/runMessages';
+import type { StepOutcome } from '../ledger/outcome';
+import { attemptIn, stateOf, stepsOfAttempt } from '../ledger/points';
+import { runAttempt, traceActivity } from '../ledger/runActivity';
+import { runDamage } from '../ledger/runDamage';
+import { sweepChecks, sweepOf, sweepOfStep, sweepOptions } from '../ledger/sweeps';
+import { Testbed } from '../ledger/testbed';
 
 interface ReusedCluster extends AsyncDisposable {
   readonly stage: Stage;

@@ -1,5 +1,5 @@
 /** What a step presupposes. A case creates each user and lease when a step first names it. */
-import { ROOT_ROLE } from '../../../models/etcd/permissions';
+import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import {
   FORGER,
   implicitLeases,
@@ -9,9 +9,9 @@ import {
   SHORT_TTL_SECONDS,
   type Request,
   type RequestStep,
-} from './plan';
-import { access } from '../draw/requests';
-import { leasesIn } from './traits';
+} from '../../format/plan';
+import { access } from '../../draw/requests';
+import { leasesIn } from '../../format/features';
 
 /** The name of a user or a lease, with the requests that create it. */
 type Precondition = readonly [name: string, requests: readonly Request[]];

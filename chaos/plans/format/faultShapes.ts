@@ -25,8 +25,8 @@ import {
   type RecordShape,
   type Shape,
   type VariantOf,
-} from '../format/shapes';
-import { loaded } from '../format/trafficSteps';
+} from './shapes';
+import { loaded } from './trafficSteps';
 
 interface Row {
   readonly shape: RecordShape;

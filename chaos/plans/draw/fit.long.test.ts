@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { op } from '../../../src/history';
-import { plans, suits, type Scope } from '../draw/drawPlan';
-import { featureNames, features } from '../draw/features';
+import { plans, suits, type Scope } from './drawPlan';
+import { featureNames, features } from './features';
 import { onFewerMembers, shrinkPlan } from '../shrink/shrinkPlan';
-import { forLiveCluster, sequences } from '../draw/sequences';
+import { forLiveCluster, sequences } from './sequences';
 import { conditionsOf, withoutCondition } from '../triage/conditions';
 import { fitted, fittedOrReason, withRejectedFeatures } from './fit';
-import { offeredFlags } from './flags';
-import type { Plan, Step } from './plan';
-import { parsePlan, planText } from './planFile';
+import { offeredFlags } from '../format/flags';
+import type { Plan, Step } from '../format/plan';
+import { parsePlan, planText } from '../format/planFile';
 
 const live = { features: new Map([[3, ['leases', 'watches']]]), isLive: true } as unknown as Scope;
 const fit = (step: object) => fitted({ cluster: { members: 3 }, steps: [step as Step] }, live);

@@ -8,21 +8,21 @@
 import { randomUUID } from 'node:crypto';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MIB } from '../../../src/base/helpers/sizes';
-import { ROOT } from '../../../src/etcd/kubernetes';
-import { create, update } from '../../../src/etcd/kubernetes/requests';
-import { kvsOf, type RequestOf } from '../../../src/history';
-import type { TargetOptions } from '../../cluster/targets/makeTarget';
-import { PortReservation } from '../../cluster/targets/network/freePorts';
-import { clientOf } from '../../cluster/targets/storeClient';
-import { TargetError, type RunningCluster } from '../../cluster/targets/target';
-import { hasLostPort } from '../../cluster/targets/logs/exitReason';
-import { crashOf } from '../../stage/checks/crash';
-import { HEAL_LIMIT_MS, waitForService } from '../../time/service';
-import { settleAll } from '../../time/wait';
-import { settable } from '../format/flags';
-import type { LedgerOptions } from '../ledger/ledgerExecutor';
-import { CaseFailure, failureOfCrash } from './failure';
+import { MIB } from '../../../../src/base/helpers/sizes';
+import { ROOT } from '../../../../src/etcd/kubernetes';
+import { create, update } from '../../../../src/etcd/kubernetes/requests';
+import { kvsOf, type RequestOf } from '../../../../src/history';
+import type { TargetOptions } from '../../../cluster/targets/makeTarget';
+import { PortReservation } from '../../../cluster/targets/network/freePorts';
+import { clientOf } from '../../../cluster/targets/storeClient';
+import { TargetError, type RunningCluster } from '../../../cluster/targets/target';
+import { hasLostPort } from '../../../cluster/targets/logs/exitReason';
+import { crashOf } from '../../../stage/checks/crash';
+import { HEAL_LIMIT_MS, waitForService } from '../../../time/service';
+import { settleAll } from '../../../time/wait';
+import { settable } from '../../format/flags';
+import type { LedgerOptions } from '../ledgerExecutor';
+import { CaseFailure, failureOfCrash } from '../failure';
 
 /** etcd's files of the log have 64 MiB, and it keeps the one before its last snapshot. */
 const LOG_MIB = 140;

@@ -1,13 +1,12 @@
 /** What a plan needs of its cluster. */
-import { sum } from '../../../src/base/helpers/lists';
-import { MIB } from '../../../src/base/helpers/sizes';
-import type { TargetOptions } from '../../cluster/targets/makeTarget';
-import type { FeatureName } from '../draw/features';
-import { faultNames, faultsHealedBy, lastingFaults } from '../faults/shapes';
-import type { Plan, RequestStep, Step } from '../format/plan';
-import { featuresOfStep } from '../format/traits';
-import { blockingRpcs } from '../calls/rpcs';
-import type { Limits } from '../format/flags';
+import { sum } from '../../../../src/base/helpers/lists';
+import { MIB } from '../../../../src/base/helpers/sizes';
+import type { TargetOptions } from '../../../cluster/targets/makeTarget';
+import { faultNames, faultsHealedBy, lastingFaults } from '../../format/faultShapes';
+import type { Plan, RequestStep, Step } from '../../format/plan';
+import { blockingRpcs } from '../../calls/rpcs';
+import type { Limits } from '../../format/flags';
+import { featuresOfStep, type FeatureName } from '../../format/features';
 
 const TRANSFER_MS_PER_MIB = 5_000;
 const powerFaults = faultNames.filter((f) =>

@@ -4,10 +4,10 @@ import fc from 'fast-check';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { damageKinds } from '../../cluster/faults/fileDamage';
 import { isRepeatable, messageKinds } from '../../cluster/targets/intercepted';
-import { oneIn } from '../draw/requests';
+import { oneIn } from './requests';
 import { isRequest, type Step } from '../format/plan';
 import { isTxnOperation } from '../format/requestShapes';
-import { faultsAtMessages, type FaultAtMessage, type StepFault } from './shapes';
+import { faultsAtMessages, type FaultAtMessage, type StepFault } from '../format/faultShapes';
 
 /** The features that give faults to the steps of a case. */
 interface Setting {

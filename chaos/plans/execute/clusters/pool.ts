@@ -1,6 +1,6 @@
 /** The clusters that wait for another plan, by the options with which they were started. */
-import type { TargetOptions } from '../../cluster/targets/makeTarget';
-import { settleAll } from '../../time/wait';
+import type { TargetOptions } from '../../../cluster/targets/makeTarget';
+import { settleAll } from '../../../time/wait';
 
 export class Pool<Item extends AsyncDisposable> implements AsyncDisposable {
   private readonly idle: { readonly key: string; readonly item: Item }[] = [];
