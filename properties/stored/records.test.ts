@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 
-import { allCalls, factOf } from '../../chaos/suites/record/calls/call';
+import { factOf } from '../../chaos/suites/record/calls/call';
 import { keyOf } from '../../chaos/suites/record/facts';
 import { partsOf } from '../../chaos/suites/record/parts';
 import { rowsPart } from '../../chaos/suites/record/parts/rows';
@@ -9,6 +9,7 @@ import { withPlansOf } from '../../chaos/suites/record/parts/storedPlans';
 import { parseRecord } from '../../chaos/suites/record/stored/read';
 import { recordText } from '../../chaos/suites/record/stored/write';
 import { storedBy } from './testing/versions';
+import { allCalls } from '../../chaos/suites/sampleCalls/allCalls';
 
 const text = gunzipSync(readFileSync(storedBy('87882448', 'record.jsonl.gz'))).toString();
 

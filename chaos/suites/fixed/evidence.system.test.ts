@@ -13,7 +13,7 @@ import {
 } from './testing/silentStore';
 
 // Mock the metrics and the client, which would otherwise need a real store.
-jest.mock('./resources/gauges', () => {
+jest.mock('../harness/gauges', () => {
   const fixedGauges = new Map([
     ...(['go_goroutines', 'process_open_fds', 'go_memstats_next_gc_bytes'] as const).map(
       (name) => [name, 1] as const,

@@ -20,7 +20,7 @@ import { outsiderSituations } from './members/outsiders';
 import { removedLeaderReads } from './members/removedLeaders';
 import { messages } from '../searches/messages/messages';
 import { permissionSituations } from '../searches/permissions/permissions';
-import { withAftermathChecks } from './resources/aftermath';
+import { withAftermathChecks } from '../harness/aftermath';
 import { costSituations } from './resources/costs';
 import { easegress } from './resources/easegress';
 import { leakSituations } from '../leaks/tests';

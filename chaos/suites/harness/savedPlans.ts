@@ -53,7 +53,7 @@ import { confirm, needsRepeat, proofFor, type Confirmation } from '../../plans/t
 import { marksOf } from '../../plans/triage/conditions';
 import { factsOfDefect } from '../../plans/triage/defects';
 import type { Result } from '../../plans/triage/investigation';
-import { withAftermathChecks } from '../fixed/resources/aftermath';
+import { withAftermathChecks } from './aftermath';
 import { checkOf, signaturesOf, type Situation } from './situation';
 import type { SituationFailure } from './situationRun';
 import { featuresOfStep } from '../../plans/format/features';

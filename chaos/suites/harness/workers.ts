@@ -192,7 +192,7 @@ function leastBusy(): Worker {
 }
 
 function startWorker(): Worker {
-  const argv = [YOUNG_HEAP_FLAG, ...nodeArgs(join(__dirname, 'workerMain'))];
+  const argv = [YOUNG_HEAP_FLAG, ...nodeArgs(join(__dirname, '../workerMain'))];
   const child = spawn(process.execPath, argv, {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     serialization: 'advanced',

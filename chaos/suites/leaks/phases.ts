@@ -6,7 +6,7 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { partition } from '../../../src/base/helpers/lists';
 import { TOKEN_SECONDS } from '../../cluster/targets/profiling';
 import { inParallel, Undecided, unlessUnsupported, Unsupported, type Stage } from '../../stage';
-import { base64, PASSWORD } from '../record/calls/samples';
+import { base64, PASSWORD } from '../sampleCalls/samples';
 import { CONCURRENCY, RETAINED_REVISIONS, type ClusterSampler } from './clusterSampler';
 import type { Amounts } from './meters';
 import type { Phase, RoundTrip } from './roundTrip';

@@ -4,7 +4,7 @@ import { isInternalError } from '../../../src/base/helpers/internalError';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import type { EarlierDefects } from '../../plans/triage/earlier';
 import { noVerdict, violation, type Stage } from '../../stage';
-import { withGaugeChecks } from '../fixed/resources/aftermath';
+import { withGaugeChecks } from '../harness/aftermath';
 import type { LongTest } from '../harness/scenario';
 import type { Situation } from '../harness/situation';
 import { acceptedLeaksOn } from './accepted';

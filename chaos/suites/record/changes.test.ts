@@ -2,7 +2,7 @@
 import { changeSections, regressionCount } from '../../../reports/result/changeText';
 import { changeMarkdown } from '../../../reports/write/changeLists';
 import { callers } from './calls/settings';
-import type { Fact, Seen } from './facts';
+import type { Fact } from './facts';
 import { ALL_COUNTERS } from './parts/counters';
 import { DEPRECATED } from './parts/flags';
 import {
@@ -18,6 +18,7 @@ import {
   surviving,
   type Behaviour,
 } from './testing/fakeRecords';
+import type { Seen } from '../sampleCalls/seen';
 
 const status = (version: string, more = {}) => call('Status', { ...served, version, ...more });
 

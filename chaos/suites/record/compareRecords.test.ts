@@ -3,7 +3,7 @@ import { Undecided, Unsupported } from '../../stage';
 import { Random } from '../../time/random';
 import { MachineBusy } from '../../time/clock';
 import { callers, ways } from './calls/settings';
-import type { Fact, Seen } from './facts';
+import type { Fact } from './facts';
 import { UNLISTED } from './parts/flags';
 import { parseRecord } from './stored/read';
 import { recordText } from './stored/write';
@@ -21,6 +21,7 @@ import {
   surviving,
   type Behaviour,
 } from './testing/fakeRecords';
+import type { Seen } from '../sampleCalls/seen';
 
 describe('one change is one line', () => {
   const byCaller = (subject: string, allowed: string[]) =>

@@ -6,19 +6,19 @@ import {
   keyOf,
   crashLocationOf,
   VARIES,
+  Recording,
   type Fact,
   type Incident,
-  Recording,
-  type Seen,
   type StoredPart,
 } from './facts';
-import { abridged, DETAIL } from './observe';
+import { abridged, DETAIL } from '../sampleCalls/observe';
 import { ALL_COUNTERS, nameOfCounter } from './parts/counters';
 import { lacksPlace } from './parts/fileCalls';
 import { DEPRECATED, UNLISTED } from './parts/flags';
 import { OWN_DATA, rankOf, ranks } from './parts/rows';
 import { UPGRADE } from './parts/upgrade';
 import { fieldAt } from './schemaText';
+import type { Seen } from '../sampleCalls/seen';
 
 export interface Difference {
   /** The fact of the target. */

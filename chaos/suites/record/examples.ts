@@ -3,11 +3,12 @@ import { counted, listed, shortened } from '../../../src/base/helpers/words';
 import { isRequest, requestOf, type Plan } from '../../plans/format/plan';
 import { callIn } from './calls/call';
 import { isOfOutcome, type Difference } from './differences';
-import { keyOf, type Fact, type Seen } from './facts';
-import { DETAIL } from './observe';
+import { keyOf, type Fact } from './facts';
+import { DETAIL } from '../sampleCalls/observe';
 import { fieldAt, requestText, valueText } from './schemaText';
 import { activityOf, distinct, settingsOf, type Group } from './titles';
 import { describePlanned } from '../../plans/format/describe';
+import type { Seen } from '../sampleCalls/seen';
 
 const VALUE_LENGTH_MAX = 200;
 const FIELDS_MAX = 6;

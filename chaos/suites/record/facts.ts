@@ -15,18 +15,7 @@ import { crashExcerpt } from '../../cluster/targets/logs/exitReason';
 import type { TargetChoice } from '../../cluster/targets/makeTarget';
 import type { RunningCluster } from '../../cluster/targets/target';
 import type { Validated } from '../table/results';
-
-/** What was observed, by field. A field that is absent was not set. */
-export type Seen = Readonly<Record<string, string>>;
-
-/** The values of the field `outcome`. */
-export type CallOutcome =
-  | 'served'
-  | 'denied'
-  | 'rejected'
-  | 'unsupported'
-  | 'no response'
-  | 'crash';
+import type { Seen } from '../sampleCalls/seen';
 
 /** Stands in a stored record for a value that differed between two runs of the build. */
 export const VARIES = '(varies)';

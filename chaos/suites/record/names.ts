@@ -3,10 +3,11 @@ import { crc32 } from 'node:zlib';
 
 import { callers, ways } from './calls/settings';
 import { isOfOutcome, type Difference } from './differences';
-import { keyOf, type Seen } from './facts';
-import { abridged, DETAIL } from './observe';
+import { keyOf } from './facts';
+import { abridged, DETAIL } from '../sampleCalls/observe';
 import { nameOfCounter } from './parts/counters';
 import type { Group } from './titles';
+import type { Seen } from '../sampleCalls/seen';
 
 /** A change of several things gets their checksum, since older entries list no facts. */
 export function signatureOf(differences: Group): string {

@@ -14,16 +14,10 @@ import type { Validated } from '../table/results';
 import type { ValidateOptions } from '../table/validate';
 import { MachineBusy } from '../../time/clock';
 import { settleAll } from '../../time/wait';
-import {
-  Recording,
-  type Fact,
-  type Part,
-  type PartContext,
-  type Seen,
-  type StoredRecord,
-} from './facts';
-import { withoutNumbers } from './observe';
+import { Recording, type Fact, type Part, type PartContext, type StoredRecord } from './facts';
+import { withoutNumbers } from '../sampleCalls/observe';
 import { flagsOf, spelledFor } from './parts/flags';
+import type { Seen } from '../sampleCalls/seen';
 
 /** A part waits for most of its time. */
 const CLUSTERS_PER_CORE = 5;

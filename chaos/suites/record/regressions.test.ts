@@ -2,7 +2,7 @@
 import { decide, overallVerdict, parseKnownFailures, updateKnown } from '../../../reports';
 import { changeSections } from '../../../reports/result/changeText';
 import { callers } from './calls/settings';
-import type { Fact, Seen } from './facts';
+import type { Fact } from './facts';
 import {
   always,
   call,
@@ -15,6 +15,7 @@ import {
   surviving,
   type Behaviour,
 } from './testing/fakeRecords';
+import type { Seen } from '../sampleCalls/seen';
 
 it.each<[Fact['kind'], string, Seen, Seen]>([
   ['call', 'Range', { 'kvs.value': '1' }, { 'kvs.value': '-' }],

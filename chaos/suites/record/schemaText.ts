@@ -1,6 +1,6 @@
 /** Uses the API's schema to find the message of a recorded field, and to print requests. */
 import { allRpcs, ScalarType, type DescField, type DescMessage } from '../../../src/api/schema';
-import type { Json } from './calls/forms';
+import type { Json } from '../sampleCalls/forms';
 
 /** Returns the field of a call's response at a path such as `events.kv.key`, if there is one. */
 export function fieldAt(rpc: string, path: string): DescField | undefined {

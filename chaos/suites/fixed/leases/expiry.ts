@@ -2,11 +2,11 @@
 import { profiles } from '../../../stage/workloads/profile';
 import { violation, pass, suspiciousVerdict, noVerdict, type StepMark } from '../../../stage';
 import { create } from '../kubernetes';
-import { listedLease } from '../resources/aftermath';
 import { withinResponsiveTime } from '../responsiveWait';
 import type { Situation } from '../../harness/situation';
 import { untilServes } from '../snapshots/leftBehind';
 import { grant, valueAt, withRequestedTtl } from './leasedKeys';
+import { listedLease } from './listedLease';
 
 /** Kubernetes attaches leases to its events. */
 const PREFIX = '/registry/events/';

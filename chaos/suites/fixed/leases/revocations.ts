@@ -17,9 +17,9 @@ import {
   type StepMark,
 } from '../../../stage';
 import { fillKeys } from '../filling';
-import { listedLease } from '../resources/aftermath';
 import type { Situation } from '../../harness/situation';
 import { valueAt, grant } from './leasedKeys';
+import { listedLease } from './listedLease';
 
 const LEASE_COUNT = 60;
 const RETRY_LIMIT_MS = 30_000;

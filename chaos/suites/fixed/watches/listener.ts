@@ -13,6 +13,7 @@ import {
 } from '../../../stage';
 import { untilIdle } from '../../../time/untilIdle';
 import { SETTLE_MS, WatchAudit } from '../../../plans/execute/checking/watchAudit';
+import { auditsByStage } from '../../harness/aftermath';
 
 /** One event, notification or state change of a watch stream. */
 export interface WatchMessage {
@@ -30,9 +31,6 @@ export const wholeKeyspace = { key: '\0', end: FROM_KEY } as const;
 
 const WAIT_LIMIT_MS = 90_000;
 const UNLIKELY_ID = 7_654_321;
-
-/** The audits of all streams of a test, for the check at its end. */
-export const auditsByStage = new WeakMap<Stage, WatchAudit[]>();
 
 /** One stream of watches. Disposing of it closes the stream. */
 export class Listener implements Disposable {

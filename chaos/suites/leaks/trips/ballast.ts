@@ -1,11 +1,11 @@
 /** The data that makes responses large, and gives snapshots and a leader's state their size. */
 import { KIB } from '../../../../src/base/helpers/sizes';
 import { inParallel, unlessUnsupported } from '../../../stage';
-import type { Call } from '../../record/calls/call';
-import { base64 } from '../../record/calls/samples';
+import { base64 } from '../../sampleCalls/samples';
 import type { Variant } from './calls';
 import type { Port } from './port';
 import { guarded } from './sequences';
+import type { Call } from '../../sampleCalls/allCalls';
 
 /** A large response has the small keys, and exceeds the first window of HTTP/2. */
 const folders = {

@@ -3,13 +3,13 @@ import { getOrInsert } from '../../../../models/lookups';
 import type { RawCall } from '../../../../src/etcd/client/rawClient';
 import type { WireCall } from '../../../../src/etcd/client/wireTap';
 import { Undecided } from '../../../stage';
-import { Admin, isDisturbed } from '../../record/calls/admin';
-import { allCalls, type Call } from '../../record/calls/call';
-import { Fixture } from '../../record/calls/fixture';
-import type { Json } from '../../record/calls/forms';
-import { base64, leases } from '../../record/calls/samples';
-import { outcomeOf } from '../../record/observe';
+import { Admin, isDisturbed } from '../../sampleCalls/admin';
+import { Fixture } from '../../sampleCalls/fixture';
+import type { Json } from '../../sampleCalls/forms';
+import { base64, leases } from '../../sampleCalls/samples';
+import { outcomeOf } from '../../sampleCalls/observe';
 import { newId, newKey, type Port } from './port';
+import { allCalls, type Call } from '../../sampleCalls/allCalls';
 
 /** The forms of one call that a healthy store ends in the same way. They take turns. */
 export interface Variant {

@@ -2,8 +2,8 @@
 import { sum } from '../../../../src/base/helpers/lists';
 import type { RawCall } from '../../../../src/etcd/client/rawClient';
 import { inParallel } from '../../../stage';
-import { isDisturbed } from '../../record/calls/admin';
-import { base64 } from '../../record/calls/samples';
+import { isDisturbed } from '../../sampleCalls/admin';
+import { base64 } from '../../sampleCalls/samples';
 import { CONCURRENCY } from '../clusterSampler';
 import { rpcOf, type Calls, type Variant } from './calls';
 import { inBatches, times, type Port } from './port';

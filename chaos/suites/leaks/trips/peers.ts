@@ -5,7 +5,7 @@ import type { Capability } from '../../../cluster/targets/target';
 import { inParallel, type Stage } from '../../../stage';
 import { isReceivingSnapshot, snapshotsInstalled } from '../../../stage/gauges/snapshotLog';
 import { pollUntil } from '../../../time/wait';
-import { base64 } from '../../record/calls/samples';
+import { base64 } from '../../sampleCalls/samples';
 import type { ClusterSampler } from '../clusterSampler';
 import type { RoundTrip } from '../roundTrip';
 import { Port } from './port';

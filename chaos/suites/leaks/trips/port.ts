@@ -2,9 +2,9 @@
 import type { AuthenticateResponse, RangeResponse } from '../../../../src/api';
 import { RawClient, type RawCall, type RawStream } from '../../../../src/etcd/client/rawClient';
 import { inParallel, Undecided, Unsupported, type Stage } from '../../../stage';
-import { isDisturbed } from '../../record/calls/admin';
-import type { Json } from '../../record/calls/forms';
-import { base64, PASSWORD } from '../../record/calls/samples';
+import { isDisturbed } from '../../sampleCalls/admin';
+import type { Json } from '../../sampleCalls/forms';
+import { base64, PASSWORD } from '../../sampleCalls/samples';
 import { CONCURRENCY } from '../clusterSampler';
 
 /** How the requests of a port arrive. */

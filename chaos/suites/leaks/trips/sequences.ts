@@ -3,8 +3,8 @@ import { connect } from 'node:net';
 
 import type * as api from '../../../../src/api';
 import { inParallel, unlessUnsupported, Unsupported } from '../../../stage';
-import type { Json } from '../../record/calls/forms';
-import { base64, leases, PASSWORD } from '../../record/calls/samples';
+import type { Json } from '../../sampleCalls/forms';
+import { base64, leases, PASSWORD } from '../../sampleCalls/samples';
 import { CONCURRENCY } from '../clusterSampler';
 import { newId, newKey, type Port } from './port';
 import { counts, isOfGrpc, type Script } from './script';

@@ -1,7 +1,7 @@
 /** The ways in which a request reaches a store: at each process, by gRPC or HTTP, as some user. */
 import { isInternalError } from '../../../../src/base/helpers/internalError';
 import type { Stage } from '../../../stage';
-import { base64 } from '../../record/calls/samples';
+import { base64 } from '../../sampleCalls/samples';
 import type { ClusterSampler } from '../clusterSampler';
 import type { Role } from '../meters';
 import { Port, type Entrance } from './port';

@@ -1,57 +1,16 @@
-/** One form of one RPC, and how several of them are sent at once. */
-import { allRpcs, type Rpc } from '../../../../src/api/schema';
+/** Relates calls to the facts of a record, and sends several calls at once. */
 import { sum } from '../../../../src/base/helpers/lists';
 import type { RawCall } from '../../../../src/etcd/client/rawClient';
 import { pause, pollUntil } from '../../../time/wait';
-import { keyOf, type Fact, type Recording, type Seen } from '../facts';
-import { formsOf, type Form } from './forms';
-import { leases } from './samples';
+import { keyOf, type Fact, type Recording } from '../facts';
 import { conditionsOf, type Setting } from './settings';
 import type { RecordTestbed } from './testbed';
-
-export interface Call extends Form {
-  readonly rpc: Rpc;
-  readonly service: string;
-  /** Whether it changes nothing. A new RPC counts as a write. */
-  readonly isRead: boolean;
-  readonly staysOpen: boolean;
-  /** Whether it names a lease of the fixture. */
-  readonly needsLease: boolean;
-}
-
-const readNames = [
-  /^(?:Range|Watch|Hash|Snapshot|Leader|Observe|Authenticate)/,
-  /(?:Get|List|Leases|TimeToLive|KeepAlive|Status)$/,
-];
+import type { Seen } from '../../sampleCalls/seen';
+import { allCalls, type Call } from '../../sampleCalls/allCalls';
 /** An open stream is complete once the store has sent nothing for this long. */
 const QUIET_MS = 150;
 /** The proxy passes keep-alives on only twice a second. */
 const FIRST_RESPONSE_MS = 900;
-
-let calls: readonly Call[] | undefined;
-
-function callOf(rpc: Rpc, form: Form): Call {
-  const { name, parent, methodKind } = rpc;
-  const text = JSON.stringify(form.request);
-  return {
-    ...form,
-    rpc,
-    service: parent.name,
-    isRead:
-      name === 'Txn'
-        ? !/request_(?:put|delete)/.test(text)
-        : readNames.some((one) => one.test(name)),
-    staysOpen: methodKind === 'bidi_streaming' || name === 'Observe',
-    needsLease:
-      name !== 'LeaseGrant' && [leases.own, leases.foreign].some((id) => text.includes(`:${id}`)),
-  };
-}
-
-export function allCalls(): readonly Call[] {
-  return (calls ??= [...allRpcs.values()].flatMap((rpc) =>
-    formsOf(rpc.input).map((form) => callOf(rpc, form)),
-  ));
-}
 
 /** Returns the call of a fact, unless that is of an endpoint or of a plan. */
 export function callIn({ subject, form = '', step }: Fact): Call | undefined {

@@ -7,15 +7,17 @@
 import { findingKinds, findingOf } from '../../../../models';
 import { groupBy, inChunks } from '../../../../src/base/helpers/lists';
 import { MachineBusy } from '../../../time/clock';
-import { keyOf, type Fact, type PartContext, type Recording, type Seen } from '../facts';
-import { seenIn } from '../observe';
-import { isDisturbed } from './admin';
-import { allCalls, factOf, seenOf, sendAll, type Call } from './call';
+import { keyOf, type Fact, type PartContext, type Recording } from '../facts';
+import { seenIn } from '../../sampleCalls/observe';
+import { isDisturbed } from '../../sampleCalls/admin';
+import { factOf, seenOf, sendAll } from './call';
 import { endpointFacts } from './endpoints';
-import type { Form } from './forms';
+import type { Form } from '../../sampleCalls/forms';
 import { conditionsOf, type Setting } from './settings';
 import type { RecordTestbed } from './testbed';
 import { TestbedProvider } from './testbedProvider';
+import type { Seen } from '../../sampleCalls/seen';
+import { allCalls, type Call } from '../../sampleCalls/allCalls';
 
 export interface Round {
   readonly setting: Setting;

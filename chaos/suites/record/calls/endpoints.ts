@@ -1,8 +1,9 @@
 /** Records the metrics and the health endpoints of a member. */
 import { sendHttp, urlAt } from '../../../../src/etcd/client/http';
 import type { RawClient } from '../../../../src/etcd/client/rawClient';
-import type { Fact, Seen } from '../facts';
-import { withoutNumbers } from '../observe';
+import type { Fact } from '../facts';
+import { withoutNumbers } from '../../sampleCalls/observe';
+import type { Seen } from '../../sampleCalls/seen';
 
 export const METRICS = '/metrics';
 const paths = [

@@ -20,10 +20,10 @@ import { clientTlsOf } from '../../../cluster/targets/tlsFiles';
 import { pause, pollUntil, waitFor } from '../../../time/wait';
 import type { PartContext } from '../facts';
 import { flagChoicesOf, requireFlag, wantedFlags } from '../parts/flags';
-import { Admin, SERVICE_LIMIT_MS } from './admin';
-import { Fixture } from './fixture';
-import type { Json } from './forms';
-import { base64, PASSWORD } from './samples';
+import { Admin, SERVICE_LIMIT_MS } from '../../sampleCalls/admin';
+import { Fixture } from '../../sampleCalls/fixture';
+import type { Json } from '../../sampleCalls/forms';
+import { base64, PASSWORD } from '../../sampleCalls/samples';
 import type { Caller, Setting, Way } from './settings';
 
 export interface RecordTestbedOptions extends Pick<Setting, 'state' | 'login'> {

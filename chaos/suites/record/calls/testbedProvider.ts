@@ -5,7 +5,7 @@ import { isInternalError } from '../../../../src/base/helpers/internalError';
 import { Undecided } from '../../../stage';
 import { WaitTimeout } from '../../../time/wait';
 import type { PartContext, Recording } from '../facts';
-import { isDisturbed } from './admin';
+import { isDisturbed } from '../../sampleCalls/admin';
 import { conditionsOf, ways, type Setting } from './settings';
 import { RecordTestbed, type RecordTestbedOptions } from './testbed';
 

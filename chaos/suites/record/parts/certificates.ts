@@ -12,7 +12,7 @@ import { startProxy } from '../../../cluster/targets/grpcProxy';
 import type { RunningCluster } from '../../../cluster/targets/target';
 import { clientTlsOf } from '../../../cluster/targets/tlsFiles';
 import { pollUntil } from '../../../time/wait';
-import { isDisturbed } from '../calls/admin';
+import { isDisturbed } from '../../sampleCalls/admin';
 import { quickCluster } from '../calls/testbed';
 import type { Part, PartContext, Recording } from '../facts';
 import { flagChoicesOf, requireFlag } from './flags';

@@ -2,12 +2,14 @@
 import { sendHttp, urlAt } from '../../../../src/etcd/client/http';
 import { Unsupported } from '../../../stage';
 import { pause } from '../../../time/wait';
-import { allCalls, seenOf, sendAll, type Call } from '../calls/call';
+import { seenOf, sendAll } from '../calls/call';
 import { METRICS, metricsIn } from '../calls/endpoints';
 import { plain } from '../calls/matrix';
 import type { RecordTestbed } from '../calls/testbed';
 import { TestbedProvider } from '../calls/testbedProvider';
-import { keyOf, type Part, type PartContext, type Recording, type Seen } from '../facts';
+import { keyOf, type Part, type PartContext, type Recording } from '../facts';
+import type { Seen } from '../../sampleCalls/seen';
+import { allCalls, type Call } from '../../sampleCalls/allCalls';
 
 type Counts = ReadonlyMap<string, number>;
 

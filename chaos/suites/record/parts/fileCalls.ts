@@ -15,7 +15,8 @@ import type { FileCallHandler } from '../../../cluster/targets/intercepted';
 import { shortLog } from '../../../cluster/targets/makeTarget';
 import { unsupportedReason } from '../../../cluster/targets/target';
 import { quickCluster } from '../calls/testbed';
-import type { Part, PartContext, Recording, Seen } from '../facts';
+import type { Part, PartContext, Recording } from '../facts';
+import type { Seen } from '../../sampleCalls/seen';
 
 /** A member may write to its files a little after a request has ended. */
 const LINGER_MS = 250;

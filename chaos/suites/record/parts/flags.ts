@@ -2,8 +2,9 @@
 import type { FlagChoices } from '../../../cluster/targets/target';
 import { nameOfFlag } from '../../../plans/format/flags';
 import { Unsupported } from '../../../stage';
-import type { Part, PartContext, Seen } from '../facts';
-import { stableText } from '../observe';
+import type { Part, PartContext } from '../facts';
+import { stableText } from '../../sampleCalls/observe';
+import type { Seen } from '../../sampleCalls/seen';
 
 export const HELP = '--help';
 export const DEPRECATED = 'deprecated';

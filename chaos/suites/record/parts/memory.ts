@@ -6,8 +6,9 @@ import { Stage, Undecided, Unsupported } from '../../../stage';
 import { findLeaks, generalScope, type LeakScope } from '../../leaks/builtIn';
 import { meterOf } from '../../leaks/meters';
 import { clusterOptions } from '../../leaks/tests';
-import type { Part, PartContext, Recording, Seen } from '../facts';
+import type { Part, PartContext, Recording } from '../facts';
 import { flagChoicesOf } from './flags';
+import type { Seen } from '../../sampleCalls/seen';
 
 /** The usual count shows a leak of one object in each repetition. Some services are used less. */
 const counts = { usual: 300, rare: 100 };

@@ -6,9 +6,9 @@ import { collectingTap, type WireCall } from '../../../../src/etcd/client/wireTa
 import { hasFault, requestOf, type Plan } from '../../../plans/format/plan';
 import { mayWrite } from '../../../plans/execute/checking/expected';
 import type { Observer, Execution } from '../../../plans/execute/execution';
-import { isDisturbed } from '../calls/admin';
+import { isDisturbed } from '../../sampleCalls/admin';
 import { keyOf, type Fact } from '../facts';
-import { abridged, seenIn } from '../observe';
+import { abridged, seenIn } from '../../sampleCalls/observe';
 import { describePlanned } from '../../../plans/format/describe';
 
 interface Sent {

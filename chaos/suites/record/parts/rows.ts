@@ -4,11 +4,12 @@ import { groupBy } from '../../../../src/base/helpers/lists';
 import type { ProfileName } from '../../../stage/workloads/profile';
 import type { Attempt } from '../../table/attempts';
 import type { Outcome } from '../../table/validation';
-import type { Part, Seen, StoredPart, StoredRecord } from '../facts';
-import { abridged, contentsOf, SET, withoutNumbers, type Rewrite } from '../observe';
+import type { Part, StoredPart, StoredRecord } from '../facts';
+import { abridged, contentsOf, SET, withoutNumbers, type Rewrite } from '../../sampleCalls/observe';
 import { rowsOf } from '../../table/profiles';
 import { withoutStems } from '../../table/values';
-import { isDisturbed } from '../calls/admin';
+import { isDisturbed } from '../../sampleCalls/admin';
+import type { Seen } from '../../sampleCalls/seen';
 
 /** The results of a row, from the best to the worst. */
 export const ranks = { works: 0, differs: 1, unsupported: 2, wrong: 3, noResponse: 3 } as const;

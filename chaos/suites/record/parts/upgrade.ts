@@ -22,10 +22,11 @@ import {
 } from '../../../cluster/targets/makeTarget';
 import { unsupportedReason, type Cluster } from '../../../cluster/targets/target';
 import { MachineBusy } from '../../../time/clock';
-import { base64 } from '../calls/samples';
+import { base64 } from '../../sampleCalls/samples';
 import { quickCluster, RecordTestbed } from '../calls/testbed';
-import type { Part, PartContext, Recording, Seen } from '../facts';
-import { withoutNumbers } from '../observe';
+import type { Part, PartContext, Recording } from '../facts';
+import { withoutNumbers } from '../../sampleCalls/observe';
+import type { Seen } from '../../sampleCalls/seen';
 
 export const UPGRADE = 'upgrade';
 const ROLLBACK = 'rollback';

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { Undecided } from '../../../stage';
-import type { Seen } from '../facts';
 import {
   always,
   call,
@@ -14,6 +13,7 @@ import {
   surviving,
   type Behaviour,
 } from '../testing/fakeRecords';
+import type { Seen } from '../../sampleCalls/seen';
 
 let folder: string;
 let runs: number;

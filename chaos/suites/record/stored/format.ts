@@ -4,7 +4,8 @@
  *
  * Invariant: the file has the signature of a crash, but nothing about the request that causes it.
  */
-import { keyOf, type Seen, type StoredFact, type StoredPart } from '../facts';
+import { keyOf, type StoredFact, type StoredPart } from '../facts';
+import type { Seen } from '../../sampleCalls/seen';
 
 export const formats = ['raft-crucible record 1', 'raft-crucible record 2'];
 /**

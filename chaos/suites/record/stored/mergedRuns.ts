@@ -9,7 +9,7 @@ import {
   type StoredFact,
   type StoredPart,
 } from '../facts';
-import { abridged } from '../observe';
+import { abridged } from '../../sampleCalls/observe';
 
 /** Two measurements of one build's allocations differ by less than this factor. */
 const NOISE_FACTOR = 1.3;

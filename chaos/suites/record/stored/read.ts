@@ -1,6 +1,6 @@
 /** Reads a stored record of any format. */
 import { parsePlan } from '../../../plans/format/planFile';
-import type { Seen, StoredPart, StoredRecord } from '../facts';
+import type { StoredPart, StoredRecord } from '../facts';
 import {
   EarlierFacts,
   formats,
@@ -9,6 +9,7 @@ import {
   type OtherForms,
   type Texts,
 } from './format';
+import type { Seen } from '../../sampleCalls/seen';
 
 interface OtherLine extends Omit<StoredPart, 'facts'> {
   readonly format: string;

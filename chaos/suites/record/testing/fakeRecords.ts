@@ -6,12 +6,13 @@ import { changeSections } from '../../../../reports/result/changeText';
 import type { Build } from '../../../run/build';
 import { crashFinding } from '../../../stage/checks/crash';
 import { compareRecords, type RecordOptions } from '../compareRecords';
-import type { Fact, Part, Recording, Seen } from '../facts';
+import type { Fact, Part, Recording } from '../facts';
 import { Recorder } from '../recorder';
 import { mergedRuns } from '../stored/mergedRuns';
 import { parseRecord } from '../stored/read';
 import { recordText } from '../stored/write';
 import { resultsOfRecords } from '../results';
+import type { Seen } from '../../sampleCalls/seen';
 
 /** Returns the facts of the run with this number. */
 export type Behaviour = (run: number, recording: Recording, part: string) => readonly Fact[];

@@ -1,12 +1,13 @@
 /** Tests the checks for leftovers and their time limits, on a fake clock. */
-import { pass, runTest, type Stage, type TestVerdict } from '../../../stage';
-import { stubCluster } from '../../../stage/testing';
-import { VirtualMachine } from '../../../testing/virtualMachine';
-import { pause } from '../../../time/wait';
-import { withinResponsiveTime } from '../responsiveWait';
-import type { Situation } from '../../harness/situation';
-import { listedLease, withAftermathChecks } from './aftermath';
+import { pass, runTest, type Stage, type TestVerdict } from '../../stage';
+import { stubCluster } from '../../stage/testing';
+import { VirtualMachine } from '../../testing/virtualMachine';
+import { pause } from '../../time/wait';
+import { withinResponsiveTime } from '../fixed/responsiveWait';
+import type { Situation } from './situation';
+import { withAftermathChecks } from './aftermath';
 import { gaugesOf } from './gauges';
+import { listedLease } from '../fixed/leases/listedLease';
 
 jest.mock('./gauges');
 

@@ -1,7 +1,7 @@
 /** Derives the forms of each call from the schema. Requests are in protobuf's JSON form. */
-import { canonicalJson } from '../../../../models/oracle/canonicalJson';
-import { groupBy } from '../../../../src/base/helpers/lists';
-import { ScalarType, type DescField, type DescMessage } from '../../../../src/api/schema';
+import { canonicalJson } from '../../../models/oracle/canonicalJson';
+import { groupBy } from '../../../src/base/helpers/lists';
+import { ScalarType, type DescField, type DescMessage } from '../../../src/api/schema';
 import { base64, samplesOf, type Value } from './samples';
 
 export type Json = Readonly<Record<string, unknown>>;

@@ -1,8 +1,8 @@
 /** Reads the gauges that a member exposes at /metrics. */
-import type { Scrape } from '../../../../src/etcd/advice';
-import { metricsUrl, HttpTimeout } from '../../../../src/etcd/client';
-import { Undecided, Unsupported, type Stage } from '../../../stage';
-import { scrapeMetrics } from '../../../stage/gauges/scrapeMetrics';
+import type { Scrape } from '../../../src/etcd/advice';
+import { metricsUrl, HttpTimeout } from '../../../src/etcd/client';
+import { Undecided, Unsupported, type Stage } from '../../stage';
+import { scrapeMetrics } from '../../stage/gauges/scrapeMetrics';
 
 /** Values by metric name; series with the same name are summed. */
 export type Gauges = Scrape['numbers'];

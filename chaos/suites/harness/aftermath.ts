@@ -1,19 +1,16 @@
 /** The checks at the end of a test: no watch got an excess response, and nothing is left behind. */
-import type { FindingKind } from '../../../../models';
-import { firstResult } from '../../../../src/base/helpers/lists';
-import { Control, ResponsiveTime } from '../../../time/clock';
-import { violation, unlessUnsupported, type FailVerdict, type Stage } from '../../../stage';
-import { withinResponsiveTime } from '../responsiveWait';
-import type { Situation } from '../../harness/situation';
-import { auditsByStage } from '../watches/listener';
+import type { FindingKind } from '../../../models';
+import { firstResult } from '../../../src/base/helpers/lists';
+import type { WatchAudit } from '../../plans/execute/checking/watchAudit';
+import { violation, unlessUnsupported, type FailVerdict, type Stage } from '../../stage';
+import { Control, ResponsiveTime } from '../../time/clock';
 import { gaugesOf, type Gauges } from './gauges';
+import type { Situation } from './situation';
 
 /** For how much responsive time a gauge may stay too high without falling. */
 const SETTLE_MS = 15_000;
 /** Most gauges recover at once, so the pause between samples starts short and doubles. */
 const pauseMs = { first: 25, longest: 500 };
-
-const LEASE_LIMIT_MS = 5_000;
 
 const watchGauges = ['etcd_debugging_mvcc_watcher_total', 'etcd_debugging_mvcc_watch_stream_total'];
 
@@ -22,6 +19,9 @@ const leftBehind: FindingKind = {
   failureTitle: 'A member still counted watches after their clients had closed them',
   category: 'resources',
 };
+
+/** The audits of all streams of a test, for the check at its end. */
+export const auditsByStage = new WeakMap<Stage, WatchAudit[]>();
 
 /** Returns the gauges that are too high or too low, as text, once they have stopped recovering. */
 async function unrecoveredGauges(
@@ -80,34 +80,4 @@ export function withGaugeChecks(
     return verdict;
   };
   return { ...situation, run };
-}
-
-const leaseLeftBehind: FindingKind = {
-  kind: 'lease-left-behind',
-  failureTitle: 'A member still listed a lease that had ended',
-  category: 'resources',
-};
-
-/**
- * Fails if a member keeps listing one of these ended leases. etcd has no gauge of its leases, so
- * the list takes its place. A store that cannot list leases passes.
- */
-export async function listedLease(
-  stage: Stage,
-  ended: readonly string[],
-): Promise<FailVerdict | undefined> {
-  for (const endpoint of stage.names.keys()) {
-    let failure: FailVerdict | undefined;
-    // A member lists leases from its own memory, so it may lag behind the others.
-    await withinResponsiveTime(stage, LEASE_LIMIT_MS, async () => {
-      const step = await stage.client.leaseLeases({ endpoint });
-      const id =
-        step.type === 'ok' ? step.value.leases.find((id) => ended.includes(id)) : undefined;
-      const details = { step, kind: leaseLeftBehind };
-      failure = id === undefined ? id : violation(`lease ${id}`, 'no such lease', details);
-      return failure === undefined;
-    });
-    if (failure !== undefined) return failure;
-  }
-  return undefined;
 }

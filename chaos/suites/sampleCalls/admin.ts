@@ -1,11 +1,11 @@
 /** Sends the requests that prepare and inspect a cluster, as root once authentication is on. */
-import { ROOT_ROLE } from '../../../../models/etcd/permissions';
-import type { AuthenticateResponse } from '../../../../src/api';
-import type { RawClient } from '../../../../src/etcd/client/rawClient';
-import type { WireCall } from '../../../../src/etcd/client/wireTap';
-import { Undecided } from '../../../stage';
-import { waitForService } from '../../../time/service';
-import { outcomeOf } from '../observe';
+import { ROOT_ROLE } from '../../../models/etcd/permissions';
+import type { AuthenticateResponse } from '../../../src/api';
+import type { RawClient } from '../../../src/etcd/client/rawClient';
+import type { WireCall } from '../../../src/etcd/client/wireTap';
+import { Undecided } from '../../stage';
+import { waitForService } from '../../time/service';
+import { outcomeOf } from './observe';
 import type { Json } from './forms';
 import { PASSWORD } from './samples';
 

@@ -1,19 +1,28 @@
-/** The entry point of a process that runs the tasks of `workers.ts`. */
+/**
+ * The entry point of a process that runs the tasks of `harness/workers.ts`. It finds each test by
+ * its name, so it lies above all suites.
+ */
 import { setMaxListeners } from 'node:events';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-
-import { situations } from '../fixed';
-import { inlineLess } from '../../../src/base/runtime/inlining';
-import { Executor, type ExecutorOptions } from '../../plans/execute/executor';
-import type { Counterexample } from '../../plans/triage/defects';
-import { mayGoPast, observe } from '../../plans/triage/replay';
-import { holdOthersWith } from '../../time/quiet';
-import { scriptInputs } from '../../stage/script/variables';
-import { OutOfTime } from '../../stage';
-import { makeTarget } from '../../cluster/targets/makeTarget';
-import { runSituation } from './situationRun';
-import type { FromWorker, HoldMessage, Outcomes, StartMessage, Tasks, ToWorker } from './workers';
+import { inlineLess } from '../../src/base/runtime/inlining';
+import { makeTarget } from '../cluster/targets/makeTarget';
+import { Executor, type ExecutorOptions } from '../plans/execute/executor';
+import type { Counterexample } from '../plans/triage/defects';
+import { mayGoPast, observe } from '../plans/triage/replay';
+import { OutOfTime } from '../stage';
+import { scriptInputs } from '../stage/script/variables';
+import { holdOthersWith } from '../time/quiet';
+import { situations } from './fixed';
+import { runSituation } from './harness/situationRun';
+import type {
+  FromWorker,
+  HoldMessage,
+  Outcomes,
+  StartMessage,
+  Tasks,
+  ToWorker,
+} from './harness/workers';
 
 const controllers = new Map<number, AbortController>();
 

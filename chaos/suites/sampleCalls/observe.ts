@@ -15,7 +15,7 @@ import {
 } from '../../../src/etcd/client';
 import type { WireCall } from '../../../src/etcd/client/wireTap';
 import { withoutSecrets } from '../../../src/base/runtime/secrets';
-import type { CallOutcome, Seen } from './facts';
+import type { CallOutcome, Seen } from './seen';
 
 type Message = Readonly<Record<string, unknown>>;
 

@@ -4,16 +4,16 @@
  * Invariant: whatever a call changes is put back before the next one, and revisions count from the
  * last such reset. So a fact does not depend on the calls before it, and can be recorded alone.
  */
-import { ROOT_ROLE } from '../../../../models/etcd/permissions';
-import type * as api from '../../../../src/api';
-import type { WireCall } from '../../../../src/etcd/client/wireTap';
-import { abridged, contentsOf, SET, type Rewrite } from '../observe';
+import { ROOT_ROLE } from '../../../models/etcd/permissions';
+import type * as api from '../../../src/api';
+import type { WireCall } from '../../../src/etcd/client/wireTap';
+import { abridged, contentsOf, SET, type Rewrite } from './observe';
 import type { Admin } from './admin';
 import type { Json } from './forms';
 import { base64, leases, PASSWORD, writes, type Placeholder } from './samples';
-import { allRpcs } from '../../../../src/api/schema';
-import type { RawClient } from '../../../../src/etcd/client/rawClient';
-import type { Seen } from '../facts';
+import { allRpcs } from '../../../src/api/schema';
+import type { RawClient } from '../../../src/etcd/client/rawClient';
+import type { Seen } from './seen';
 
 /** The kinds of data, in the order in which they are restored. */
 export const domains = ['leases', 'keys', 'users', 'members', 'alarms'] as const;
