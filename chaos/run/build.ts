@@ -31,7 +31,7 @@ export interface WorkloadOptions extends Omit<ChaosOptions, 'target' | 'workload
 }
 
 export interface Build extends RecordedBuild, AsyncDisposable {
-  /** Makes all later tests leave these features out. */
+  /** Makes all later tests leave these traits out. */
   leaveOut(flaws: readonly Flaw[]): void;
   requests(options: RequestsOptions): Promise<readonly CheckResult[]>;
   workload(name: string, options: WorkloadOptions): Promise<ChaosResult>;

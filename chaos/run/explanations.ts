@@ -26,9 +26,9 @@ const isUnshrunk = ({ plan }: Finding): boolean =>
 const effectsOfLosses: readonly Category[] = ['data', 'reads', 'locks', 'events', 'api'];
 
 /** Nearly every plan has the plain calls, so needing one of them says nothing about a cause. */
-const isOption = (feature: string): boolean =>
-  /^(?:nested|rangeStream|(?:range|put|delete|compare|watch) .+)$/.test(feature) &&
-  !/^(?:range of many|put with lease|compare mod|watch with (?:end|revision))$/.test(feature);
+const isOption = (trait: string): boolean =>
+  /^(?:nested|rangeStream|(?:range|put|delete|compare|watch) .+)$/.test(trait) &&
+  !/^(?:range of many|put with lease|compare mod|watch with (?:end|revision))$/.test(trait);
 
 const isWorseThanRead = (category: Category): boolean => rankOf(category) < rankOf('reads');
 const graveKinds: readonly string[] = [...Object.values(findingKinds), ...Object.values(kinds)]
@@ -74,7 +74,7 @@ function covers(entry: Entry, finding: Finding): boolean {
 function resembles(entry: Entry, { kind, marks = [] }: Finding): boolean {
   const [, { mismatch, plan }] = entry;
   if (mismatch?.kind?.kind === kind) return true;
-  if (brokenBy(entry).some((feature) => isOption(feature) && marks.includes(feature))) return true;
+  if (brokenBy(entry).some((trait) => isOption(trait) && marks.includes(trait))) return true;
   const last = plan?.at(-1);
   if (last === undefined || !marks[0]?.endsWith(`:${last.f}`)) return false;
   const isOfRejection = !mismatch && kind === kinds.accepted.kind;

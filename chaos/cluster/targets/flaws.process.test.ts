@@ -1,7 +1,7 @@
 /** Tests which requests a flaw keeps from the store, and that all others are sent. */
 import { op } from '../../../src/history';
 import { quickTimings } from '../../testing';
-import { featuresOf, withFlaws } from './flaws';
+import { testedTraitsOf, withFlaws } from './flaws';
 import { referenceProcess } from './processes/referenceProcess';
 import { clientOf } from './storeClient';
 
@@ -18,9 +18,9 @@ it.each([
   ['short lease', grant(2), grant(300)],
   ['watch with revision', watch({ revision: 2 }), watch({ revision: 0 })],
   ['watch of deletions', watch({}), watch({ filters: ['nodelete'] })],
-])('one request has the feature "%s", and a similar one lacks it', (feature, has, lacks) => {
-  expect(featuresOf(has)).toContain(feature);
-  expect(featuresOf(lacks)).not.toContain(feature);
+])('one request has the trait "%s", and a similar one lacks it', (trait, has, lacks) => {
+  expect(testedTraitsOf(has)).toContain(trait);
+  expect(testedTraitsOf(lacks)).not.toContain(trait);
 });
 
 it('a request with a flaw counts as unsupported, and has no effect', async () => {

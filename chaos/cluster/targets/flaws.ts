@@ -1,5 +1,5 @@
 /**
- * A flaw is a feature that the conformance table has shown to be broken. Later rows and tests leave
+ * A flaw is a trait that the conformance table has shown to be broken. Later rows and tests leave
  * it out, so that one defect is one finding, and hides no other.
  */
 import type { OperationRequest } from '../../../src/etcd/client';
@@ -24,10 +24,10 @@ export const PROGRESS = progressRequest.f;
 /** A shorter lease may expire during a test. */
 export const LASTING_SECONDS_MIN = 100;
 
-/** A call has its own name as a feature, unless it is part of a transaction. */
-export function featuresOf({ f, key = '', value = {} }: OperationRequest): readonly string[] {
+/** Returns the traits that a row can test. A call's name is one, unless it is in a transaction. */
+export function testedTraitsOf({ f, key = '', value = {} }: OperationRequest): readonly string[] {
   const request = { f: f === 'rangeStream' ? 'range' : f, key, value } as EtcdRequest;
-  if (f === 'watch') return featuresOfWatch(value as WatchRequest);
+  if (f === 'watch') return traitsOfWatch(value as WatchRequest);
   if (request.f === 'leaseGrant') {
     const { ttlSeconds, lease } = request.value;
     const isShort = ttlSeconds < LASTING_SECONDS_MIN;
@@ -46,11 +46,11 @@ export function featuresOf({ f, key = '', value = {} }: OperationRequest): reado
     f,
     ...options,
     ...(options.some((one) => one.startsWith('range sorted')) ? ['sorted range'] : []),
-    ...(request.f === 'txn' ? featuresOfTxn(request.value, options) : []),
+    ...(request.f === 'txn' ? traitsOfTxn(request.value, options) : []),
   ];
 }
 
-function featuresOfTxn(value: TxnInput, options: readonly string[]): readonly string[] {
+function traitsOfTxn(value: TxnInput, options: readonly string[]): readonly string[] {
   const { compare, success, failure } = value;
   const writes = leavesOf({ f: 'txn', value }).filter(({ f }) => f !== 'range');
   return namesOf({
@@ -68,7 +68,7 @@ function isOfExistingKey({ target, value }: Compare): boolean {
   return target === 'mod' && value !== 0;
 }
 
-function featuresOfWatch(request: WatchRequest): readonly string[] {
+function traitsOfWatch(request: WatchRequest): readonly string[] {
   const options = Object.entries(request).filter(
     ([name, value]) => name !== 'key' && Boolean(value),
   );
@@ -80,16 +80,13 @@ function featuresOfWatch(request: WatchRequest): readonly string[] {
   ];
 }
 
-function namesOf(conditions: Readonly<Record<string, boolean>>): readonly string[] {
-  return Object.keys(conditions).filter((name) => conditions[name]);
+function namesOf(isPresent: Readonly<Record<string, boolean>>): readonly string[] {
+  return Object.keys(isPresent).filter((name) => isPresent[name]);
 }
 
-/** Says why something with these features is left out; undefined if it is not. */
-export function whyLeftOut(
-  flaws: readonly Flaw[],
-  features: readonly string[],
-): string | undefined {
-  const flaw = flaws.find(({ feature }) => features.includes(feature));
+/** Says why something with these traits is left out; undefined if it is not. */
+export function whyLeftOut(flaws: readonly Flaw[], traits: readonly string[]): string | undefined {
+  const flaw = flaws.find(({ feature }) => traits.includes(feature));
   return flaw && `it needs "${flaw.feature}", which fails in the row "${flaw.row}"`;
 }
 
@@ -105,7 +102,7 @@ export function withFlaws(cluster: Cluster, flaws: readonly Flaw[]): Cluster {
   const filtered = (running: RunningCluster): Promise<RunningCluster> => {
     const leftOut = new Map<string, string>();
     const leavesOut = (request: OperationRequest): string | undefined => {
-      const reason = whyLeftOut(flaws, featuresOf(request));
+      const reason = whyLeftOut(flaws, testedTraitsOf(request));
       if (reason !== undefined) leftOut.set(request.f, reason);
       return reason;
     };

@@ -217,9 +217,9 @@ export type StoreAccess = Pick<
   'tls' | 'login' | 'rootLogin' | 'gate' | 'healthKey' | 'latency' | 'tap' | 'leavesOut' | 'route'
 >;
 
-/** A feature that a row of the conformance table has shown to be broken. */
+/** A trait that a row of the conformance table has shown to be broken. */
 export interface Flaw {
-  /** A feature of requests, or a field of responses, such as `field version`. */
+  /** A trait of requests, or a field of responses, such as `field version`. */
   readonly feature: string;
   /** The title of the row. */
   readonly row: string;

@@ -33,11 +33,11 @@ export function fitted(plan: Plan, scope: Scope): Plan {
       `the plan needs ${counted(cluster.members, 'member')}, and the target has ${sizes[0]}`,
     );
   const possible = features.get(cluster.members) ?? features.get(3)!;
-  const needsOf = (step: Step): readonly FeatureName[] =>
+  const requiredFeaturesOf = (step: Step): readonly FeatureName[] =>
     featuresOfStep(step).filter(
       (name) => !(name === 'transactions' && isKubernetes && isGuardedWrite(step)),
     );
-  const needed = [...featuresOfCluster(cluster), ...steps.flatMap(needsOf)];
+  const needed = [...featuresOfCluster(cluster), ...steps.flatMap(requiredFeaturesOf)];
   const missing = needed.find((name) => !possible.includes(name));
   const reason = isLive ? 'is not safe on a live cluster' : 'this target or profile lacks';
   if (missing !== undefined) throw new Unsupported(`the plan uses ${missing}, which ${reason}`);

@@ -107,7 +107,7 @@ export const reads = fc
   });
 
 /** Transactions with a comparison on a key range, which holds only if all its keys match. */
-const conditions: fc.Arbitrary<Step> = fc
+const rangeComparisons: fc.Arbitrary<Step> = fc
   .record({
     compare: compares,
     key: fc.constantFrom('\0', 'a', 'b'),
@@ -118,7 +118,10 @@ const conditions: fc.Arbitrary<Step> = fc
     return op.txn({ compare: [{ ...compare, key, end }], success: [count] });
   });
 
-const readStep = fc.oneof({ weight: 3, arbitrary: reads }, { weight: 1, arbitrary: conditions });
+const readStep = fc.oneof(
+  { weight: 3, arbitrary: reads },
+  { weight: 1, arbitrary: rangeComparisons },
+);
 
 const writeOrReads = weighted<Sequence>(
   [3, clientCommands.filter((write) => !writesAndReadsThePast(write)).map((write) => [write])],

@@ -95,13 +95,15 @@ function factOf({ kind, symptom, sent }: Titled): string {
   return `${subjectOf(subject, sent)} ${predicates[family as Difference]}`;
 }
 
-/** `needs` are the features of a shrunk plan. The fact already has the options of its request. */
+/** `traits` name the defect of a shrunk plan. The fact already has the options of its request. */
 export function titleOf(
   failure: Titled & Pick<Failure, 'crash'>,
-  needs: readonly string[] = [],
+  traits: readonly string[] = [],
 ): string {
   const { crash, sent } = failure;
   if (crash !== undefined) return crashFinding(crash, 'explore').title;
-  const others = needs.filter((need) => need !== sent?.f && !need.startsWith(`${sent?.f} with `));
+  const others = traits.filter(
+    (trait) => trait !== sent?.f && !trait.startsWith(`${sent?.f} with `),
+  );
   return factOf(failure) + (others.length === 0 ? '' : ` (${others.join(', ')})`);
 }

@@ -20,9 +20,8 @@ import { counted, listed } from '../../../src/base/helpers/words';
 import { crashFinding, crashSignature } from '../../stage/checks/crash';
 import type { Scope } from '../draw/drawPlan';
 import { featureNames } from '../draw/features';
-import { hasFault, type Step } from '../format/plan';
+import { hasFault, type Step, type StepOf } from '../format/plan';
 import { planText, type Shown } from '../format/planFile';
-import { needsRoot } from '../format/requestFeatures';
 import { isEtcdRequest } from '../format/requestShapes';
 import { phraseOf } from '../format/symptoms';
 import { causesOfServing, traitsOfCluster, traitsOfSteps } from '../format/traits';
@@ -30,7 +29,7 @@ import { titleOf } from '../execute/titles';
 import { marksOf } from '../triage/conditions';
 import { factsOfDefect, type Counterexample, type Defect } from '../triage/defects';
 import { runControls, withControls, type ControlOptions } from './controls';
-import { needsOf } from './needs';
+import { namingTraitsOf } from './namingTraits';
 import type { Search } from './search';
 import { crashContextOf, isShrunkSequence, sequenceNamesOf } from './sequenceNames';
 import { featuresOfStep } from '../format/features';
@@ -50,6 +49,15 @@ export const workCheck = defineCheck({
   id: 'cases-completed',
   title: 'Enough generated tests ran to a verdict',
 });
+
+/** The RPCs that need the root role when authentication is enabled. */
+const ROOT_RPCS = /^(?:user|role|auth(?:En|Dis)able$|member(?!List$))/;
+const ROOT_MAINTENANCE =
+  /^(?:alarm|authStatus|defragment|downgrade|hash|hashKv|moveLeader|snapshot)$/;
+
+function needsRoot({ rpc }: StepOf<'call'>): boolean {
+  return ROOT_RPCS.test(rpc) || ROOT_MAINTENANCE.test(rpc);
+}
 
 export function triggerOf(steps: readonly Step[]): Trigger {
   if (steps.some(hasFault)) return 'fault';
@@ -153,10 +161,10 @@ export function withPlan(finding: Finding, defect: Defect): Finding {
   const faults = plan.steps
     .filter(hasFault)
     .map((step) => (('fault' in step && step.fault) || step).f);
-  const needs = plan.isUnfinished
+  const shrinking = plan.isUnfinished
     ? ({ isUnfinished: true } as const)
     : defect.replays.failures > 0 && { neededFaults: [...new Set(faults)] };
-  const named = { ...finding, ...names, ...marks, ...needs, ...(builds && { builds }) };
+  const named = { ...finding, ...names, ...marks, ...shrinking, ...(builds && { builds }) };
   if (knownBy === 'name') return named;
   const text = storedText ?? planText(plan, shownBy(defect, named));
   if (!defect.isPossiblyNew) return { ...named, plan: text };
@@ -197,9 +205,9 @@ export function findingOfDefect(defect: Defect): Finding {
       ? finding
       : { ...finding, signature, formerSignature: finding.signature };
   }
-  const needs = replays.failures === 0 ? [] : needsOf(defect);
+  const traits = replays.failures === 0 ? [] : namingTraitsOf(defect);
   const isUnproven = replays.failures === 0 && trigger === 'fault' && kind.category !== 'data';
-  const own = ['explore', phraseOf(symptom), needs.join('+')]
+  const own = ['explore', phraseOf(symptom), traits.join('+')]
     .filter(Boolean)
     .join(':')
     .replaceAll(/:? /g, '-');
@@ -208,7 +216,7 @@ export function findingOfDefect(defect: Defect): Finding {
     ...(isSequence
       ? { signature: sequenceNamesOf(defect).signature, formerSignature: own }
       : { signature: own }),
-    title: titleOf(failure, defect.plan.isUnfinished ? [] : needs),
+    title: titleOf(failure, defect.plan.isUnfinished ? [] : traits),
   });
 }
 

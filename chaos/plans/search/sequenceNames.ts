@@ -1,12 +1,12 @@
 /**
  * Names a defect that a sequence of requests shows, whichever search has found it. Its signature is
- * the kind of defect, the request features that trigger it, and its symptom. If basic requests
+ * the kind of defect, the request traits that trigger it, and its symptom. If basic requests
  * trigger it, the signature is only the kind, so that it is merged with the finding of a workload.
  */
 import { findingKinds, type Finding, type FindingKind } from '../../../models';
 import { kinds } from '../format/kinds';
 import { isFault, isRequest, type Step } from '../format/plan';
-import { featuresOf } from '../format/requestFeatures';
+import { unusualTraitsOf } from '../format/unusualTraits';
 import { traitsOf } from '../format/requestTraits';
 import { phraseOf, selfExplaining, type Symptom } from '../format/symptoms';
 import type { Counterexample, Defect } from '../triage/defects';
@@ -14,12 +14,12 @@ import type { Sequence } from '../format/sequence';
 
 export interface SequenceNames extends Pick<Finding, 'signature' | 'formerSignature'> {
   readonly kind: FindingKind;
-  readonly needs: readonly string[];
+  readonly traits: readonly string[];
 }
 
 /** Reads that every plan makes to inspect the store, so they do not characterize a defect. */
 const inspections: ReadonlySet<string> = new Set(['leaseTimeToLive', 'range with revision']);
-/** A longer plan has not been shrunk, so its features say nothing about the defect. */
+/** A longer plan has not been shrunk, so its traits say nothing about the defect. */
 const SHRUNK_STEPS_MAX = 12;
 /** These differences would show in many kinds of request, so they name their defects. */
 export const namesOfSymptoms: Partial<Record<Symptom, string>> = {
@@ -63,20 +63,20 @@ function kindOf({ failure: { kind, symptom } }: Defect, sent: Sequence): Finding
   return /^wrong-(?:kvs|key|value):range$/.test(symptom) ? { ...kind, category: 'reads' } : kind;
 }
 
-/** Returns the request features, sorted, that distinguish this defect from others of its kind. */
-function triggersOf({ failure }: Defect, sent: Sequence): readonly string[] {
+/** Returns the request traits, sorted, that distinguish this defect from others of its kind. */
+function distinguishingTraitsOf({ failure }: Defect, sent: Sequence): readonly string[] {
   const { symptom, kind, reply } = failure;
   const last = sent.at(-1);
   if (symptom in namesOfSymptoms) return [namesOfSymptoms[symptom]!];
   // The members diverged on a rejected request; why it was rejected does not matter.
   if (kind === findingKinds.diverged && rejectionOf(sent).length > 0)
     return [`rejected ${nameOf(last)}`];
-  const stepFeatures = featuresOf(sent);
-  // If the failing request uses unusual features, blame those and ignore earlier requests.
-  const isUnusual = stepFeatures.at(-1)?.some((feature) => !inspections.has(feature));
+  const traitsByStep = unusualTraitsOf(sent);
+  // If the failing request uses unusual traits, blame those and ignore earlier requests.
+  const isUnusual = traitsByStep.at(-1)?.some((trait) => !inspections.has(trait));
   const isLastOnly = isUnusual || sent.length > SHRUNK_STEPS_MAX;
-  const features = [...new Set(isLastOnly ? stepFeatures.at(-1) : stepFeatures.flat())].sort();
-  if (!responseKinds.includes(kind) || features.length > 0) return features;
+  const traits = [...new Set(isLastOnly ? traitsByStep.at(-1) : traitsByStep.flat())].sort();
+  if (!responseKinds.includes(kind) || traits.length > 0) return traits;
   if (kind === kinds.accepted) return [nameOf(last), ...rejectionOf(sent)];
   const isRejected = reply?.type !== 'served' && kind !== kinds.wrongResponse;
   return [isRejected ? `rejected ${nameOf(last)}` : phraseOf(symptom)];
@@ -104,19 +104,20 @@ export function crashContextOf(defect: Defect): string {
 export function sequenceNamesOf(defect: Defect): SequenceNames {
   const sent = sentIn(defect);
   const kind = kindOf(defect, sent);
-  const needs = kind === findingKinds.compactionIgnored ? [] : triggersOf(defect, sent);
-  const names = needs.map((feature) => feature.replaceAll(/\W+/g, '-'));
+  const traits =
+    kind === findingKinds.compactionIgnored ? [] : distinguishingTraitsOf(defect, sent);
+  const names = traits.map((trait) => trait.replaceAll(/\W+/g, '-'));
   // All API findings get the same prefix: one mishandled option can show as any kind of them.
   const prefix = kind.category === 'api' ? kinds.wrongResponse.kind : kind.kind;
-  const ofNeeds = needs.length === 0 ? kind.kind : `${prefix}:${names.join('+')}`;
+  const ofTraits = traits.length === 0 ? kind.kind : `${prefix}:${names.join('+')}`;
   const { symptom } = defect.failure;
   const phrase = phraseOf(symptom);
   // One option can make several fields wrong, which only the symptom tells apart. That of a
   // transaction depends on what its branches happen to hold, so it would change with the seed.
   const isTelling =
-    kind === kinds.wrongResponse && needs.length > 0 && !sent.some(({ f }) => f === 'txn');
-  const isNamed = !isTelling || symptom in namesOfSymptoms || needs.includes(phrase);
-  if (isNamed) return { kind, needs, signature: ofNeeds };
-  const signature = `${ofNeeds}:${phrase.replaceAll(/\W+/g, '-')}`;
-  return { kind, needs, signature, formerSignature: ofNeeds };
+    kind === kinds.wrongResponse && traits.length > 0 && !sent.some(({ f }) => f === 'txn');
+  const isNamed = !isTelling || symptom in namesOfSymptoms || traits.includes(phrase);
+  if (isNamed) return { kind, traits, signature: ofTraits };
+  const signature = `${ofTraits}:${phrase.replaceAll(/\W+/g, '-')}`;
+  return { kind, traits, signature, formerSignature: ofTraits };
 }

@@ -5,7 +5,7 @@
  */
 import type { Unsynced } from '../../../src/base/disk/crashState';
 import { features } from '../draw/features';
-import { featuresOf } from '../format/requestFeatures';
+import { unusualTraitsOf } from '../format/unusualTraits';
 import { shiftRevisions, withPlainSetup, withUsualKeys, withUsualValues } from './plainerSteps';
 import { Shrinker, type Edit } from './shrinker';
 import { encode, without } from '../format/shapes';
@@ -103,7 +103,7 @@ export async function shrinkPlan(
 
 /** Applies an edit only if that leaves fewer unusual options. */
 function ifPlainer(edit: (steps: readonly Step[]) => readonly Step[]): Edit<Plan> {
-  const optionCount = (steps: readonly Step[]): number => featuresOf(steps).flat().length;
+  const optionCount = (steps: readonly Step[]): number => unusualTraitsOf(steps).flat().length;
   return (plan) => {
     const steps = edit(plan.steps);
     return optionCount(steps) < optionCount(plan.steps) ? { ...plan, steps } : undefined;

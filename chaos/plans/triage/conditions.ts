@@ -1,7 +1,7 @@
 /**
- * A condition is something that a plan does, such as `restart` or `range with limit`, whichever
- * step does it: alone, in a transaction, or as the fault of another step. The trigger of a defect
- * is the list of conditions without which its plan passes.
+ * A condition is a trait of a plan, such as `restart` or `range with limit`, in a form that does
+ * not depend on which step has it: alone, in a transaction, or as the fault of another step. The
+ * trigger of a defect is the list of conditions without which its plan passes.
  *
  * Stored plans hold their triggers, so a condition must never be renamed.
  */

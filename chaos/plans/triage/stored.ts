@@ -197,14 +197,14 @@ type Parsed = { readonly plan: Plan; readonly shows: Shown | undefined };
 
 /** Sorts the plans of one defect. The one whose shrinking has come furthest is first. */
 export function byProgress(a: Parsed, b: Parsed): number {
-  const marksOf = ({ plan, shows }: Parsed): readonly number[] => {
+  const sortKeyOf = ({ plan, shows }: Parsed): readonly number[] => {
     const isFinished = !plan.isUnfinished && Boolean(shows?.failures);
     if (isFinished) return [0, Number(shows?.trigger === undefined), 0, 0];
     // Shrinking first removes steps, then their fields, and at last only rules candidates out.
     return [1, plan.steps.length, planText(plan).length, -(shows?.tried?.length ?? 0)];
   };
-  const [ours, theirs] = [marksOf(a), marksOf(b)];
-  return ours.map((mark, i) => mark - theirs[i]!).find(Boolean) ?? 0;
+  const [ours, theirs] = [sortKeyOf(a), sortKeyOf(b)];
+  return ours.map((part, i) => part - theirs[i]!).find(Boolean) ?? 0;
 }
 
 /** Keeps one plan for each signature, and all its names. */

@@ -63,7 +63,7 @@ export function culpritOf({ plan }: Counterexample): readonly string[] {
 }
 
 /** Returns the conditions without which a plan does no damage. */
-export async function needsOf(
+export async function triggerOfDamage(
   builds: Pair<Runner>,
   given: Plan,
   limits: ShrinkLimits,

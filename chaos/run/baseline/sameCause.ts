@@ -20,7 +20,7 @@ import { isAlike, runWithout } from '../../plans/triage/sameness';
 import type { Pair } from '../../plans/triage/sides';
 import { ConcurrencyLimiter, allSettled } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
-import { culpritOf, damageOf, firstDamage, needsOf } from './firstDamage';
+import { culpritOf, damageOf, firstDamage, triggerOfDamage } from './firstDamage';
 import type { OpenedBuild } from '../../plans/search/openBuild';
 import { groupBy } from '../../../src/base/helpers/lists';
 import { cached } from '../../../src/base/helpers/cached';
@@ -68,8 +68,8 @@ class Experiments {
     return found && !found.failure.crash?.isPanic ? firstDamage(this.builds, found) : undefined;
   });
 
-  private readonly needsOf = cached(({ plan }: Counterexample) =>
-    needsOf(this.builds, plan, this.limits),
+  private readonly triggerOfDamage = cached(({ plan }: Counterexample) =>
+    triggerOfDamage(this.builds, plan, this.limits),
   );
 
   constructor(
@@ -93,9 +93,9 @@ class Experiments {
     const other = own && (await this.damageOf(cause));
     if (own === undefined || other === undefined) return false;
     const shared = culpritOf(own).filter((condition) => culpritOf(other).includes(condition));
-    const needs = shared.length > 0 ? await this.needsOf(other) : [];
-    if (!shared.some((condition) => needs.includes(condition))) return false;
-    return meetsAll(own, needs) && this.goesAway(effect, needs);
+    const trigger = shared.length > 0 ? await this.triggerOfDamage(other) : [];
+    if (!shared.some((condition) => trigger.includes(condition))) return false;
+    return meetsAll(own, trigger) && this.goesAway(effect, trigger);
   }
 
   private async goesAway(effect: Regression, conditions: readonly string[]): Promise<boolean> {

@@ -63,7 +63,7 @@ function flawsIn({ settings, broken }: Session, rows: Outcomes): readonly string
   );
   const flaws = flawsForTests(rows, settings.profile).map(({ feature }) => feature);
   // A plan counts the deletions of its transactions too, which a store may serve.
-  return [...flaws, ...rejected, ...broken].filter((feature) => feature !== 'delete');
+  return [...flaws, ...rejected, ...broken].filter((trait) => trait !== 'delete');
 }
 
 /**

@@ -16,8 +16,8 @@ export interface RuleContext {
   readonly flaws?: readonly Flaw[] | undefined;
 }
 
-/** The features of the watch that reads all changes of the store. */
-const changeLogFeatures = ['watch', 'watch with end', REPLAY, DELETIONS];
+/** The traits of the watch that reads all changes of the store. */
+const changeLogTraits = ['watch', 'watch with end', REPLAY, DELETIONS];
 
 export function ruleCheckResults(
   results: readonly RuleResult[],
@@ -48,7 +48,7 @@ function watchEvidence({ watches = [] }: History): Evidence {
 function skipReason(result: RuleResult, context: RuleContext): string | undefined {
   const { history, refusal, flaws = [] } = context;
   const { rule, verdict, looked, reason, needs, needsLuck, isAboutWatches } = result;
-  const leftOut = whyLeftOut(flaws, [FIELD + rule, ...(looked === 0 ? changeLogFeatures : [])]);
+  const leftOut = whyLeftOut(flaws, [FIELD + rule, ...(looked === 0 ? changeLogTraits : [])]);
   if (leftOut !== undefined || verdict === 'fail') return leftOut;
   // If a rule checked nothing, blame timing only if the store's change log was available to it.
   const hasNeededChanges = !isAboutWatches || history.watch !== undefined;

@@ -39,7 +39,7 @@ function requestSignaturesOf(sightings: readonly Sighting[]): readonly string[] 
 }
 
 /** Without a profile, only its call can identify a leak. */
-function marksOf(sighting: Sighting): readonly string[] {
+function identifiersOf(sighting: Sighting): readonly string[] {
   const names = identifying(sighting.allocations).map(({ name }) => name);
   return (names.length > 0 ? names : [sighting.trip.id]).map((name) => signatureOf(name, sighting));
 }
@@ -47,9 +47,9 @@ function marksOf(sighting: Sighting): readonly string[] {
 function joined(all: readonly Sighting[]): readonly (readonly Sighting[])[] {
   let groups: (readonly Sighting[])[] = [];
   for (const sighting of all) {
-    const own = marksOf(sighting);
+    const own = identifiersOf(sighting);
     const [alike, others] = partition(groups, (group) =>
-      group.flatMap(marksOf).some((mark) => own.includes(mark)),
+      group.flatMap(identifiersOf).some((identifier) => own.includes(identifier)),
     );
     groups = [...others, [...alike.flat(), sighting]];
   }

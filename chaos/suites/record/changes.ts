@@ -201,18 +201,18 @@ function changeOf(group: Same, mayDisclose: MayDisclose): Change {
 function withOwnName(change: Change, changes: readonly Change[]): Change {
   const { signature, differences } = change;
   const [own] = differences;
-  const marksOf = (all: Same): readonly string[] =>
+  const joinKeysOf = (all: Same): readonly string[] =>
     all.flatMap((one) =>
       one.fact.kind === 'call' && !isOfOutcome(one)
         ? [keyOf(one.fact), one.field.split('.').at(-1)!]
         : [],
     );
-  const marks = new Set(marksOf(differences));
+  const joinKeys = new Set(joinKeysOf(differences));
   const wider = changes.find(
     (other) =>
       other.signature === signature ||
       (other.differences[0].direction === own.direction &&
-        marksOf(other.differences).some((mark) => marks.has(mark))),
+        joinKeysOf(other.differences).some((key) => joinKeys.has(key))),
   )!;
   if (wider === change) return change;
   const isTaken = changes.find((other) => other.signature === signature) !== change;

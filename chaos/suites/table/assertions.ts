@@ -37,7 +37,7 @@ export class RequestFailed extends Error {
 /** The store has done nothing wrong, but the row cannot observe its behaviour. */
 export class Untestable extends Error {}
 
-/** The row needs a feature that another row has shown to be broken. */
+/** The row needs a trait that another row has shown to be broken. */
 export class LeftOut extends Untestable {}
 
 /** A request failed that only prepares the data of a row. */

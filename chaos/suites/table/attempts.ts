@@ -8,7 +8,7 @@ import { MachineBusy, ResponsiveTime } from '../../time/clock';
 import { hasResponse, type Stage } from '../../stage';
 import { RequestLog } from '../../stage/requestLog';
 import { traceOf } from '../../stage/trace';
-import { DELETIONS, featuresOf, type Flaw } from '../../cluster/targets/flaws';
+import { DELETIONS, testedTraitsOf, type Flaw } from '../../cluster/targets/flaws';
 import { progressIntervalMsOf } from '../../cluster/targets/progressInterval';
 import { unsupportedReason } from '../../cluster/targets/target';
 import { Late, LeftOut, RequestFailed, SetUpFailed, Untestable } from './assertions';
@@ -33,7 +33,7 @@ export interface Attempt {
   readonly isPatient?: boolean;
   /** Set if the row did not get beyond its set-up. */
   readonly isOfSetUp?: true;
-  /** Set if it needs a feature that another row has shown to be broken. */
+  /** Set if it needs a trait that another row has shown to be broken. */
   readonly isLeftOut?: true;
   /** Set if a follower has rejected a request because it does not lead. */
   readonly isOfFollower?: true;
@@ -47,7 +47,7 @@ export interface Attempt {
   readonly disputes?: readonly Mismatch[];
   /** What a plan of the row would send, if the row did not work. */
   readonly steps?: readonly AuditedStep[];
-  /** The features of the requests that were sent. */
+  /** The traits of the requests that were sent. */
   readonly used?: readonly string[];
   /** All messages, if the attempts are traced. */
   readonly trace?: readonly string[];
@@ -134,7 +134,7 @@ export class Attempts {
       audit,
     });
     // The first observer stops a request that is left out, before the others have seen it.
-    observeFeatures(ctx);
+    observeTraits(ctx);
     client.observe(audit.observer);
     this.countResponses(client);
     new RequestLog().observe(client, recorder, stage.names);
@@ -192,11 +192,11 @@ export function withMismatch<One extends Attempt>(attempt: One, mismatch?: Misma
   };
 }
 
-function observeFeatures(ctx: RowContext): void {
+function observeTraits(ctx: RowContext): void {
   ctx.client.observe((request) => {
-    const features = featuresOf(request);
-    if (features.includes(DELETIONS)) ctx.audit.ignoresDeletions = !ctx.mayUse(DELETIONS);
-    ctx.use(...features.filter((feature) => feature !== DELETIONS));
+    const traits = testedTraitsOf(request);
+    if (traits.includes(DELETIONS)) ctx.audit.ignoresDeletions = !ctx.mayUse(DELETIONS);
+    ctx.use(...traits.filter((trait) => trait !== DELETIONS));
     return () => undefined;
   });
 }
@@ -228,8 +228,8 @@ function withEvidence(
 }
 
 function workingAttempt({ leftOut }: RowContext): Attempt {
-  const features = listed([...leftOut].map((feature) => `"${feature}"`));
-  return { result: 'works', ...(leftOut.size > 0 && { how: `tested without ${features}` }) };
+  const traits = listed([...leftOut].map((trait) => `"${trait}"`));
+  return { result: 'works', ...(leftOut.size > 0 && { how: `tested without ${traits}` }) };
 }
 
 function attemptOf(error: Error): Attempt {

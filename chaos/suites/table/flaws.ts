@@ -1,18 +1,18 @@
-/** Finds out which features the failed rows show to be broken, and which failures may follow. */
+/** Finds out which traits the failed rows show to be broken, and which failures may follow. */
 import { isFailedRow } from '../../../reports/result/apiRows';
 import { DELETIONS, FIELD, PROGRESS, type Flaw } from '../../cluster/targets/flaws';
 import type { ProfileName } from '../../stage/workloads/profile';
 import { isCommon, type Mismatch } from './mismatches';
 import type { Entry } from './validation';
 
-/** A hang or a crash is left to the supervisor, and breaks no feature. */
+/** A hang or a crash is left to the supervisor, and shows no trait to be broken. */
 export function failedAmong(all: Iterable<Entry>, profile: ProfileName): readonly Entry[] {
   return [...all].filter(
     ([row, { result, incident }]) => !incident && isFailedRow({ ...row, result }, profile),
   );
 }
 
-function brokenByField({ field, features: [call] }: Mismatch): readonly string[] {
+function brokenByField({ field, traits: [call] }: Mismatch): readonly string[] {
   if (field === 'prevKv') return [`${call} with prevKv`];
   if (field === 'watch-progress') return [PROGRESS];
   // Every check finds an event by its revision.
@@ -21,17 +21,17 @@ function brokenByField({ field, features: [call] }: Mismatch): readonly string[]
   return [FIELD + field, ...readers];
 }
 
-/** A wrong field leaves the rest of a feature usable, and a race does not always show. */
+/** A wrong field leaves the rest of a request usable, and a race does not always show. */
 export function brokenBy([row, { mismatch, mismatches = [] }]: Entry): readonly string[] {
   if (row.control) return [];
-  if (mismatch?.features.includes(DELETIONS)) return [DELETIONS];
+  if (mismatch?.traits.includes(DELETIONS)) return [DELETIONS];
   const { tests = [] } = mismatch && isCommon(mismatch) ? {} : row;
   return [...new Set([...tests, ...mismatches.flatMap(brokenByField)])];
 }
 
 export function flawsOf(failed: readonly Entry[]): readonly Flaw[] {
   return failed.flatMap((entry) =>
-    brokenBy(entry).map((feature) => ({ feature, row: entry[0].title })),
+    brokenBy(entry).map((trait) => ({ feature: trait, row: entry[0].title })),
   );
 }
 
@@ -39,10 +39,10 @@ export function flawsForTests(all: Iterable<Entry>, profile: ProfileName): reado
   return flawsOf(failedAmong(all, profile));
 }
 
-/** A second run might miss a race, so that stands unless its own request has such a feature. */
+/** A second run might miss a race, so that stands unless its own request has such a trait. */
 export function mayFollow([row, outcome]: Entry, flaws: readonly Flaw[]): boolean {
   const { used = [], mismatch } = outcome;
-  const suspects = row.isConcurrent && mismatch ? mismatch.features : used;
+  const suspects = row.isConcurrent && mismatch ? mismatch.traits : used;
   return flaws.some(({ feature }) => used.includes(feature) && suspects.includes(feature));
 }
 

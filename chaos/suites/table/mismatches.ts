@@ -6,7 +6,7 @@ import { checkWatches } from '../../../models/rules/watch';
 import { shortened } from '../../../src/base/helpers/words';
 import type { OperationRequest } from '../../../src/etcd/client';
 import type { EtcdKeyValue, History, TxnOutput, WatchLog } from '../../../src/history';
-import { DELETIONS, featuresOf, REPLAY } from '../../cluster/targets/flaws';
+import { DELETIONS, testedTraitsOf, REPLAY } from '../../cluster/targets/flaws';
 import type { Correct } from '../../stage/script/correct';
 import { differingFields } from './assertions';
 import { withoutStems } from './values';
@@ -14,8 +14,8 @@ import { withoutStems } from './values';
 export interface Mismatch {
   /** The wrong field, or the violated rule. */
   readonly field: string;
-  /** The features of its request, of which the first is the call. */
-  readonly features: readonly string[];
+  /** The traits of its request, of which the first is the call. */
+  readonly traits: readonly string[];
   /** Those on which its defect may depend. */
   readonly topic: readonly string[];
   /** Whether it is in what the row has asked for, so that no other row can explain it. */
@@ -62,9 +62,9 @@ const askedBy: Readonly<Record<string, RegExp>> = {
   succeeded: /^compare/,
 };
 
-export function isCommon({ field, features }: Pick<Mismatch, 'field' | 'features'>): boolean {
+export function isCommon({ field, traits }: Pick<Mismatch, 'field' | 'traits'>): boolean {
   const option = askedBy[field];
-  return option ? !features.some((one) => option.test(one)) : COMMON.test(field);
+  return option ? !traits.some((one) => option.test(one)) : COMMON.test(field);
 }
 
 export function topicOf({ field, topic }: Mismatch): string {
@@ -75,13 +75,13 @@ export function topicOf({ field, topic }: Mismatch): string {
 export function explains(one: Mismatch, other: Mismatch): boolean {
   // A request that finds the wrong keys may show that in any field.
   const isAlike = one.field === other.field || one.field === 'kvs';
-  return isAlike && one.topic.every((feature) => other.features.includes(feature));
+  return isAlike && one.topic.every((trait) => other.traits.includes(trait));
 }
 
 export function mismatchOf(
   request: OperationRequest,
   field: string,
-  { isAsked = false, detail = '', features = callsOf(request) } = {},
+  { isAsked = false, detail = '', traits = callsOf(request) } = {},
 ): Mismatch {
   const { f, key, value } = request;
   const options = Object.keys(Object(value) as object).filter(
@@ -90,12 +90,12 @@ export function mismatchOf(
   const form = options.length > 0 ? `${f} (${options.join(', ')})` : f;
   const isGeneral = f === 'range' && !(field in askedBy);
   // Some stores treat past events in another way than live ones.
-  const calls = features.filter((one) => !isGeneral && (!one.includes(' ') || one === REPLAY));
-  const isShared = isCommon({ field, features });
+  const calls = traits.filter((one) => !isGeneral && (!one.includes(' ') || one === REPLAY));
+  const isShared = isCommon({ field, traits });
   return {
     field,
-    features,
-    topic: isShared || field in askedBy ? calls : features,
+    traits,
+    topic: isShared || field in askedBy ? calls : traits,
     isOwn: isAsked && !isShared,
     how: `a ${form}${key ? ` of ${JSON.stringify(key)}` : ''} is wrong in "${field}"${detail}`,
   };
@@ -110,7 +110,7 @@ function callsOf(request: OperationRequest): readonly string[] {
   const inner =
     request.f === 'rangeStream' ? [{ ...request, f: 'range' }] : [...success, ...failure];
   const span = 'end' in Object(request.value) || inner.length > 0 ? [] : ['of one key'];
-  return [...new Set([...featuresOf(request), ...span, ...inner.flatMap(callsOf)])];
+  return [...new Set([...testedTraitsOf(request), ...span, ...inner.flatMap(callsOf)])];
 }
 
 /** Kubernetes reads the responses of a transaction only after a conflict. */
@@ -144,10 +144,10 @@ export function mismatchesOfWatch(
   const wrong = (field: string, detail: string, at?: OracleEvent, isLost = false): Mismatch => {
     const isDeletion = at?.type === 'delete' && (isLost || field === 'mod');
     const isReplay = at ? isPast(at) : expected.some(isPast);
-    const features = featuresOf(request).filter(
+    const traits = testedTraitsOf(request).filter(
       (one) => (one !== REPLAY || isReplay) && (one !== DELETIONS || isDeletion),
     );
-    return mismatchOf(request, field, { isAsked: true, detail, features });
+    return mismatchOf(request, field, { isAsked: true, detail, traits });
   };
   const found = new Map<string, Mismatch>();
   for (const event of watch.events) {

@@ -127,7 +127,7 @@ function findingOfRow(row: Row, outcome: Outcome, profile: ProfileName): ProvenF
     ...(profile === 'kubernetes' && { isSentByKubernetes: true }),
   });
   if (shrunk === undefined) return { finding, lines };
-  const isOfWatch = shrunk.mismatch.features[0] === 'watch';
+  const isOfWatch = shrunk.mismatch.traits[0] === 'watch';
   const steps = offendingAt(shrunk.lines, isOfWatch ? -1 : shrunk.lines.length - 1);
   return { finding, lines: [...steps, ...comparisonLines(actual!, expected!)], script };
 }

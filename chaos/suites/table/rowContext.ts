@@ -95,7 +95,7 @@ export class RowContext {
   deviation: Deviation | undefined;
   /** Whether `write`, `remove` and `grant` only prepare what the row tests. */
   isSettingUp = true;
-  /** The features that the row has used, and those that it has done without. */
+  /** The traits that the row has used, and those that it has done without. */
   readonly used = new Set<string>();
   readonly leftOut = new Set<string>();
   readonly audit: Audit;
@@ -131,17 +131,17 @@ export class RowContext {
     return { key: this.key, end: prefixEnd(this.key) };
   }
 
-  /** Whether the row may use a feature that it can do without. */
-  mayUse(feature: string): boolean {
-    const isBroken = this.settings.flaws?.some((flaw) => flaw.feature === feature) ?? false;
-    this[isBroken ? 'leftOut' : 'used'].add(feature);
+  /** Whether the row may use a trait that it can do without. */
+  mayUse(trait: string): boolean {
+    const isBroken = this.settings.flaws?.some((flaw) => flaw.feature === trait) ?? false;
+    this[isBroken ? 'leftOut' : 'used'].add(trait);
     return !isBroken;
   }
 
-  /** @throws LeftOut if another row has shown one of these features to be broken. */
-  use(...features: readonly string[]): void {
-    const reason = whyLeftOut(this.settings.flaws ?? [], features);
-    if (features.every((feature) => this.mayUse(feature))) return;
+  /** @throws LeftOut if another row has shown one of these traits to be broken. */
+  use(...traits: readonly string[]): void {
+    const reason = whyLeftOut(this.settings.flaws ?? [], traits);
+    if (traits.every((trait) => this.mayUse(trait))) return;
     throw new LeftOut(reason);
   }
 

@@ -19,7 +19,7 @@ export interface RowDefinition {
   readonly isSlow?: true;
   /** Whether it also judges the responses that other rows got, and so runs last. Default false. */
   readonly isSummary?: true;
-  /** The features of requests that are left out of other rows and tests if this row fails. */
+  /** The traits of requests that are left out of other rows and tests if this row fails. */
   readonly tests?: readonly string[];
   /** The fields and rules that it is about. If many rows meet such a mismatch, this one fails. */
   readonly fields?: readonly string[];

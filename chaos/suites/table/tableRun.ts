@@ -1,7 +1,7 @@
 /**
  * Chooses which rows run on which cluster, in which order, and what they leave out.
  *
- * Invariant: a failed row has used no feature that another row shows to be broken, and a late event
+ * Invariant: a failed row has used no trait that another row shows to be broken, and a late event
  * counts only after a longer wait. A row has the same result alone as in the whole table, because
  * the rows that decide its keys, or that may explain its failure, run even if they were not
  * selected.
@@ -154,7 +154,7 @@ export class TableRun {
     this.busyReason ??= validation.busyReason;
   }
 
-  /** Runs the failed rows again without the features that other rows show to be broken. */
+  /** Runs the failed rows again without the traits that other rows show to be broken. */
   private async settle(
     run: RunRows,
     runAlone: RunAlone,
@@ -187,7 +187,7 @@ export class TableRun {
 
 /** Whether a row may show the defect behind this failure. */
 function mayCause(row: Row, [failed, { used = [], mismatch }]: Entry): boolean {
-  if (row.tests?.some((feature) => used.includes(feature))) return true;
+  if (row.tests?.some((trait) => used.includes(trait))) return true;
   if (mismatch === undefined || mismatch.isOwn || failed.control) return false;
   return mayExplain(row) && (!isAbout(failed, mismatch) || isAbout(row, mismatch));
 }

@@ -17,7 +17,7 @@ import type { SeenWatch } from './mismatches';
 import type { RowDefinition } from './rowDefinition';
 import type { RowContext } from './rowContext';
 
-/** The features of a stream with several watches, and with more than a simple row needs. */
+/** The traits of a stream with several watches, and with more than a simple row needs. */
 export const SECOND_WATCH = 'watch beside another';
 export const MANY_WATCHES = 'watch among many';
 const FEW_WATCHES_MAX = 3;

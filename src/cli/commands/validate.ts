@@ -194,14 +194,14 @@ function idsNamed(
   return rows.map(({ what }) => what);
 }
 
-function marksOf({ known, excuse }: Partial<PropertyResult> = {}): Excused {
+function excuseIn({ known, excuse }: Partial<PropertyResult> = {}): Excused {
   return known === undefined ? {} : { known, excuse };
 }
 
 function withKnownRows({ validated }: Validation, { properties }: MarkableReport): ApiTable {
   const { table, outcomes, incidents } = validated;
   const markOf = (failure: ReturnType<typeof failureOfRow>): Excused =>
-    marksOf(properties.find((one) => one.finding?.signature === failure?.finding.signature));
+    excuseIn(properties.find((one) => one.finding?.signature === failure?.finding.signature));
   const marks = new Map(
     [...outcomes].map(([row, outcome]) => [
       row.what,
@@ -220,7 +220,7 @@ function withChanges(table: ApiTable, validation: Validation, report: MarkableRe
   if (compared === undefined) return table;
   const findings = compared.findings.map((trial) => ({
     ...trial,
-    ...marksOf(report.properties.find((one) => one.trial?.signature === trial.signature)),
+    ...excuseIn(report.properties.find((one) => one.trial?.signature === trial.signature)),
   }));
   const { responses, record } = compared;
   const comparison: BaselineComparison = {

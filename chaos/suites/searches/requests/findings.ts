@@ -11,7 +11,7 @@ import type { Controls } from '../../../../models/controls';
 import { crashFinding } from '../../../stage/checks/crash';
 import { kinds } from '../../../plans/format/kinds';
 import { isFault, isRequest, requestOf } from '../../../plans/format/plan';
-import { featuresOf } from '../../../plans/format/requestFeatures';
+import { unusualTraitsOf } from '../../../plans/format/unusualTraits';
 import { isUsual, traitsOf, type Traits } from '../../../plans/format/requestTraits';
 import { phraseOf } from '../../../plans/format/symptoms';
 import { titleOf } from '../../../plans/execute/titles';
@@ -33,7 +33,9 @@ export function isOpenRangeFailure(defect: Counterexample): boolean {
   const sent = sentIn(defect);
   const isOpen = traitsOf(sent).at(-1)?.has('range to the end') === true;
   return (
-    isOpen && defect.failure.kind === kinds.wrongResponse && featuresOf(sent).flat().length === 0
+    isOpen &&
+    defect.failure.kind === kinds.wrongResponse &&
+    unusualTraitsOf(sent).flat().length === 0
   );
 }
 
@@ -83,14 +85,14 @@ function titleFor(
   { failure }: Defect,
   kind: FindingKind,
   sent: Sequence,
-  needs: readonly string[],
+  traits: readonly string[],
 ): string {
   if (kind === findingKinds.compactionIgnored) return kind.failureTitle;
   const { symptom } = failure;
   const stated = [namesOfSymptoms[symptom], phraseOf(symptom)];
   if (kind === kinds.rejected) stated.push(`rejected ${nameOf(sent.at(-1))}`);
   const restart = kind === kinds.changedByRestart && kind !== failure.kind ? ['restart'] : [];
-  return titleOf(failure, [...restart, ...needs.filter((need) => !stated.includes(need))]);
+  return titleOf(failure, [...restart, ...traits.filter((trait) => !stated.includes(trait))]);
 }
 
 export function requestsFinding(defect: Defect, controls: Controls = {}): Finding {
@@ -105,11 +107,11 @@ export function requestsFinding(defect: Defect, controls: Controls = {}): Findin
       details,
     );
   }
-  const { kind, needs, ...names } = sequenceNamesOf(defect);
+  const { kind, traits, ...names } = sequenceNamesOf(defect);
   return findingOf(kind, {
     ...details,
     ...names,
-    title: titleFor(defect, kind, sent, needs),
+    title: titleFor(defect, kind, sent, traits),
     observed: `${details.step ? `${details.step.text}: ` : ''}${actual}; expected: ${expected}`,
   });
 }

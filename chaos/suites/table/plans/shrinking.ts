@@ -30,7 +30,7 @@ const LOOKAHEAD = 3;
 
 /** Returns the mismatch of a run that is the one which a row has failed for. */
 export function mismatchLike(sought: Mismatch, run: Attempt): Mismatch | undefined {
-  const isWatch = ({ features }: Mismatch): boolean => features[0] === 'watch';
+  const isWatch = ({ traits }: Mismatch): boolean => traits[0] === 'watch';
   const isAlike = (one: Mismatch): boolean =>
     one.field === sought.field &&
     isWatch(one) === isWatch(sought) &&

@@ -62,7 +62,7 @@ function titleOfRefusedWrite(steps: readonly Step[]): string | undefined {
   return verbs[write.f] && `${subjects[state]} key cannot be ${verbs[write.f]}`;
 }
 
-function factOf(last: Step, { field, features: [call], kind }: Mismatch): string {
+function factOf(last: Step, { field, traits: [call], kind }: Mismatch): string {
   const name = fieldNames[field];
   if (call === 'watch')
     return name ? `An event has the wrong ${name}` : (kind ?? kinds.wrongResponse).failureTitle;
@@ -78,7 +78,7 @@ export function titleOfPlan(steps: readonly Step[], mismatch: Mismatch): string 
   const last = steps.at(-1)!;
   const isRefused = mismatch.field === 'succeeded' && mismatch.evidence!.hadToSucceed;
   const refusal = isRefused ? titleOfRefusedWrite(steps) : undefined;
-  const state = mismatch.features[0] === 'watch' ? 'new' : stateOf(writesBefore(steps));
+  const state = mismatch.traits[0] === 'watch' ? 'new' : stateOf(writesBefore(steps));
   const hasLease = steps.some((step) => isTxnOperation(step) && leavesOf(step).some(isLeased));
   const needs = [
     !refusal && state !== 'new' && state !== 'written' && `once its key is ${state}`,

@@ -1,6 +1,6 @@
-/** The features and options that name a defect of `explore`. Signatures hold them. */
+/** The traits that name a defect of `explore`: its features and options. Signatures hold them. */
 import { requestOf, type Plan } from '../format/plan';
-import { featuresOf } from '../format/requestFeatures';
+import { unusualTraitsOf } from '../format/unusualTraits';
 import { isEtcdRequest } from '../format/requestShapes';
 import { isSelfExplaining } from '../format/symptoms';
 import { traitsOfSilence, traitsOfStep } from '../format/traits';
@@ -36,7 +36,7 @@ function optionsOf({ step, dependsOnRequest }: Failure): readonly string[] {
   if (step === undefined || dependsOnRequest !== true) return [];
   if (step.f === 'watch') return traitsOfStep(step).filter((trait) => trait.startsWith('watch '));
   const isKeyRequest = isEtcdRequest(step) && ['range', 'put', 'delete', 'txn'].includes(step.f);
-  const options = isKeyRequest ? featuresOf([requestOf({ ...step, padding: 0 })])[0]! : [];
+  const options = isKeyRequest ? unusualTraitsOf([requestOf({ ...step, padding: 0 })])[0]! : [];
   return options.filter((option) => option !== 'txn' && option !== 'nested txn');
 }
 
@@ -46,7 +46,7 @@ function silencesOf({ steps }: Plan): readonly string[] {
   return [...new Set(traits)].sort().reverse();
 }
 
-export function needsOf({ failure, used, plan }: Counterexample): readonly string[] {
+export function namingTraitsOf({ failure, used, plan }: Counterexample): readonly string[] {
   if (isSelfExplaining(failure.symptom)) return [];
   return [...ingredientsOf(used), ...silencesOf(plan), ...optionsOf(failure)];
 }
