@@ -3,8 +3,8 @@ import { crc32 } from 'node:zlib';
 
 import { Random } from '../../chaos/time/random';
 import { scenarioNames, verifyNames } from '../../chaos/run/catalogue';
-import { FakeBuild } from './testing/stories/templates/fakeBuild';
-import { Workplace } from './testing/stories/templates/workplace';
+import { FakeBuild } from './testing/simulatedJobs/templates/fakeBuild';
+import { Workplace } from './testing/simulatedJobs/templates/workplace';
 
 /** Replaces a long list of situations with their count and their checksum. */
 function abridged(all: readonly string[]): string {

@@ -33,7 +33,7 @@ type PresetOptions = Selectors &
     readonly strict?: true;
   };
 
-/** All that a run starts or measures. The stories put fakes here. */
+/** All that a run starts or measures. Simulated jobs put fakes here. */
 export const surroundings = { buildOf, checkBinaries, machine: thisMachine };
 
 export async function runPreset(

@@ -1,11 +1,14 @@
-/** Runs the CI templates on fake builds. docs/benchmarks.md has the rates of drawn stories. */
+/** Runs the CI templates on fake builds. docs/benchmarks.md has the rates of drawn jobs. */
 import { Random } from '../../chaos/time/random';
 import { findingKinds, findingOf } from '../../models';
 import type { Excuse } from '../../reports/result/excuses';
-import { fixedDefects, type FakeDefect } from './testing/stories/templates/defects';
-import { FakeBuild } from './testing/stories/templates/fakeBuild';
-import { tell, type Story } from './testing/stories/templates/story';
-import { Workplace } from './testing/stories/templates/workplace';
+import { fixedDefects, type FakeDefect } from './testing/simulatedJobs/templates/defects';
+import { FakeBuild } from './testing/simulatedJobs/templates/fakeBuild';
+import {
+  simulateTemplate,
+  type TemplateJob,
+} from './testing/simulatedJobs/templates/simulateTemplate';
+import { Workplace } from './testing/simulatedJobs/templates/workplace';
 
 const all: readonly FakeDefect[] = [
   ...fixedDefects,
@@ -17,46 +20,49 @@ const all: readonly FakeDefect[] = [
 const named = (name: string): FakeDefect => all.find((one) => one.name === name)!;
 
 /** The first defect is the one that may change, and both builds always have the second. */
-function storyOf(changed: string, old: string, more: Partial<Story> = {}): Story {
+function jobOf(changed: string, old: string, more: Partial<TemplateJob> = {}): TemplateJob {
   const usual = { template: 'pull request', change: 'none', accepted: 'nothing' } as const;
   const defects = [{ ...named(changed) }, named(old)];
   return { ...usual, minutes: 10, slowness: 1, oldRates: [1], defects, ...more };
 }
 
-/** The compiler asks for a story of each new reason. */
-const green: Readonly<Record<Excuse['reason'], readonly Story[]>> = {
+/** The compiler asks for a job of each new reason. */
+const green: Readonly<Record<Excuse['reason'], readonly TemplateJob[]>> = {
   entry: [
-    storyOf('nothing', 'missed events', { accepted: 'a run' }),
-    storyOf('nothing', 'panic', { accepted: 'a run' }),
-    storyOf('nothing', 'wrong deletes', { accepted: 'a run' }),
-    storyOf('nothing', 'missed events', { accepted: 'a check' }),
-    storyOf('nothing', 'unordered transactions', { accepted: 'torn transactions' }),
+    jobOf('nothing', 'missed events', { accepted: 'a run' }),
+    jobOf('nothing', 'panic', { accepted: 'a run' }),
+    jobOf('nothing', 'wrong deletes', { accepted: 'a run' }),
+    jobOf('nothing', 'missed events', { accepted: 'a check' }),
+    jobOf('nothing', 'unordered transactions', { accepted: 'torn transactions' }),
   ],
-  trigger: [storyOf('nothing', 'row of an option', { accepted: 'a request' })],
-  release: [storyOf('nothing', 'listed race', { accepted: 'the table' })],
-  consequence: [storyOf('nothing', 'lost writes')],
+  trigger: [jobOf('nothing', 'row of an option', { accepted: 'a request' })],
+  release: [jobOf('nothing', 'listed race', { accepted: 'the table' })],
+  consequence: [jobOf('nothing', 'lost writes')],
   baseline: ['wrong deletes', 'saved situation', 'row of events', 'coded situation'].map((old) =>
-    storyOf('nothing', old),
+    jobOf('nothing', old),
   ),
   rare: [
-    storyOf('listed race', 'nothing', { change: 'once' }),
-    storyOf('other missed events', 'missed events', { change: 'once', minutes: 20 }),
+    jobOf('listed race', 'nothing', { change: 'once' }),
+    jobOf('other missed events', 'missed events', { change: 'once', minutes: 20 }),
   ],
-  earlierNight: [storyOf('nothing', 'lost writes', { template: 'unchanged nights' })],
-  apiDeviation: [storyOf('nothing', 'wrong deletes', { template: 'night' })],
+  earlierNight: [jobOf('nothing', 'lost writes', { template: 'unchanged nights' })],
+  apiDeviation: [jobOf('nothing', 'wrong deletes', { template: 'night' })],
 };
 
 it.each(Object.entries(green).flatMap(([reason, all]) => all.map((one) => [reason, one] as const)))(
   'a run that saw a failure is green with the excuse %s (%#)',
-  async (reason, story) => {
-    const { code, excuses } = await tell(story, 1);
+  async (reason, job) => {
+    const { code, excuses } = await simulateTemplate(job, 1);
     expect([code, excuses]).toEqual([0, expect.arrayContaining([reason])]);
   },
 );
 
 it('a timeout that does not recur is no failure, and needs no excuse', async () => {
   const stall = { from: 9, length: 1 };
-  const { code, excuses, report } = await tell(storyOf('nothing', 'nothing', { stall }), 1);
+  const { code, excuses, report } = await simulateTemplate(
+    jobOf('nothing', 'nothing', { stall }),
+    1,
+  );
   expect([code, excuses]).toEqual([0, []]);
   expect(report.properties.flatMap(({ evidence }) => Object.keys(evidence.counts ?? {}))).toEqual(
     expect.arrayContaining(['inconclusive', 'inconclusive cases']),
@@ -73,11 +79,13 @@ it.each([
   ['listed race', 'nothing', {}],
   ['listed race', 'nothing', { accepted: 'the table' }],
 ] as const)('new %s fail the run, beside the old %s and with %j', async (changed, old, more) => {
-  expect((await tell(storyOf(changed, old, { ...more, change: 'new' }), 1)).code).toBe(1);
+  expect((await simulateTemplate(jobOf(changed, old, { ...more, change: 'new' }), 1)).code).toBe(1);
 });
 
 it('a first night fails for a finding that is neither a loss nor a crash', async () => {
-  expect((await tell(storyOf('nothing', 'missed events', { template: 'night' }), 1)).code).toBe(1);
+  expect(
+    (await simulateTemplate(jobOf('nothing', 'missed events', { template: 'night' }), 1)).code,
+  ).toBe(1);
 });
 
 it.each([
@@ -87,20 +95,20 @@ it.each([
   'a deviation that one night missed is a regression if the previous build is kept: %s',
   async (hasPrevious, code) => {
     const more = { template: 'unchanged nights', change: 'new', hasPrevious } as const;
-    expect((await tell(storyOf('wrong deletes', 'nothing', more), 1)).code).toBe(code);
+    expect((await simulateTemplate(jobOf('wrong deletes', 'nothing', more), 1)).code).toBe(code);
   },
 );
 
 describe('a comparison with --minutes 10', () => {
   it('goes on until a rare race is decided', async () => {
-    const story = storyOf('other missed events', 'missed events', { change: 'once' });
-    const { code, report } = await tell(story, 1);
+    const job = jobOf('other missed events', 'missed events', { change: 'once' });
+    const { code, report } = await simulateTemplate(job, 1);
     expect([code, report.seconds > 600]).toEqual([0, true]);
   });
 
   it('leaves a failure that never recurs undecided, within four times that time', async () => {
-    const { code, report } = await tell(
-      storyOf('coded situation', 'nothing', { change: 'once' }),
+    const { code, report } = await simulateTemplate(
+      jobOf('coded situation', 'nothing', { change: 'once' }),
       1,
     );
     expect([code, report.seconds <= 4 * 600]).toEqual([2, true]);
@@ -110,7 +118,10 @@ describe('a comparison with --minutes 10', () => {
     ['none', 0],
     ['new', 1],
   ] as const)('ends on time if the change is %s', async (change, expected) => {
-    const { code, report } = await tell(storyOf('missed events', 'lost writes', { change }), 1);
+    const { code, report } = await simulateTemplate(
+      jobOf('missed events', 'lost writes', { change }),
+      1,
+    );
     expect([code, report.seconds <= 600]).toEqual([expected, true]);
   });
 });

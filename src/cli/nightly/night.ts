@@ -24,7 +24,7 @@ import type { NightlyOptions, NightSettings } from './options';
 import { adviceRunOf, type Gap } from './ownRuns';
 import type { NightsFolder } from './state';
 
-/** Starts each step. The stories run them in their own process instead, on fake builds. */
+/** Starts each step. Simulated jobs run them in their own process instead, on fake builds. */
 export const stepRunner = { runCommand };
 
 const FIXED_TESTS_MINUTES = 30;

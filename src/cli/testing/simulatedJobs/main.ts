@@ -1,17 +1,17 @@
 /**
- * Tells stories of jobs on fake stores, and prints how often the exit code was wrong:
+ * Simulates jobs on fake stores, and prints how often the exit code was wrong:
  *
- *   node -r esbuild-register src/cli/testing/stories/main.ts [COUNT] [FIRST_SEED]
+ *   node -r esbuild-register src/cli/testing/simulatedJobs/main.ts [COUNT] [FIRST_SEED]
  *
  * With a count of 1, it prints the truth and the findings of each run.
  */
 import { parsePlan } from '../../../../chaos/plans/format/planFile';
 import { addTo } from '../../../base/helpers/lists';
-import { outcomes, tellStory, type Outcome, type ToldRun } from './story';
+import { outcomes, simulateJob, type Outcome, type SimulatedRun } from './simulateJob';
 
 const EXAMPLES_MAX = 12;
 
-function printRun(name: string, { code, findings, alarms, doubts, ...run }: ToldRun): void {
+function printRun(name: string, { code, findings, alarms, doubts, ...run }: SimulatedRun): void {
   const { present, weather, accepts, runCount } = run;
   console.log(`${name}: exit code ${code}`, JSON.stringify({ accepts, weather, runCount }));
   for (const defect of present) console.log(`  planted: ${JSON.stringify(defect)}`);
@@ -28,12 +28,12 @@ function printRun(name: string, { code, findings, alarms, doubts, ...run }: Told
 async function main(count = 10_000, firstSeed = 1): Promise<void> {
   const runs = new Map<Outcome, string[]>();
   let planCount = 0;
-  const onRun = (name: string, run: ToldRun): void => {
+  const onRun = (name: string, run: SimulatedRun): void => {
     planCount += run.runCount;
     if (count === 1) printRun(name, run);
   };
   for (let seed = firstSeed; seed < firstSeed + count; seed++)
-    await tellStory(seed, (outcome, run) => addTo(runs, outcome, run), { onRun });
+    await simulateJob(seed, (outcome, run) => addTo(runs, outcome, run), { onRun });
   console.log(`plans that were run: ${planCount}`);
   for (const outcome of outcomes) {
     const all = runs.get(outcome) ?? [];

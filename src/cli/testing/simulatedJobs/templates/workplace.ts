@@ -38,7 +38,7 @@ function parse(words: readonly string[]): Promise<unknown> {
 }
 
 export class Workplace implements Disposable {
-  private readonly directory = mkdtempSync(join(tmpdir(), 'crucible-story-'));
+  private readonly directory = mkdtempSync(join(tmpdir(), 'crucible-job-'));
   private hour = 0;
   /** What the last command printed. */
   output = '';

@@ -37,7 +37,7 @@ export const scope = {
   isKubernetes: false,
   isLive: false,
 };
-/** Stories share these cases, because drawing them takes longer than the rest of a story. */
+/** Jobs share these cases, because drawing them takes longer than the rest of a job. */
 const pool = fc.sample(plans(scope, false), { seed: 1, numRuns: 500 });
 export const drawn = fc.noBias(fc.constantFrom(...pool));
 const CASES = 16;
@@ -117,7 +117,7 @@ async function searchOn(
 ): ReturnType<typeof explore> {
   const { signal } = store.stop;
   const stopReason = (): string | undefined => (signal.reason as Error | undefined)?.message;
-  // With the usual admission of cases, a story would depend on the load of this machine.
+  // With the usual admission of cases, a job would depend on the load of this machine.
   const hasRoom = (count: number): boolean => count < 3;
   const opened = { scope, executor: store as unknown as Executor, directory, signal, stopReason };
   const { endOfShrinking } = store.weather;

@@ -32,7 +32,7 @@ const weathers: fc.Arbitrary<Weather> = fc.record({
   stall: sometimes(5, fc.record({ from: moments, length: fc.integer({ min: 1, max: 4 }) })),
 });
 
-/** These are drawn apart from the story, so that regression seeds keep their meaning. */
+/** These are drawn apart from the rest of a life, so that regression seeds keep their meaning. */
 const endsOfShrinking = fc.noBias(sometimes(4, moments));
 
 const laterRuns = fc.record({
@@ -42,7 +42,7 @@ const laterRuns = fc.record({
   weather: weathers,
 });
 
-const stories = fc.noBias(
+const lives = fc.noBias(
   fc.record({
     isNightly: fc.boolean(),
     defects: fc.array(plantedDefects, { minLength: 1, maxLength: 3, size: 'max' }),
@@ -51,7 +51,7 @@ const stories = fc.noBias(
   }),
 );
 
-/** What the runs of some stories came to. Each list holds the runs, as `seed/run`. */
+/** What the runs of some jobs came to. Each list holds the runs, as `seed/run`. */
 export const outcomes = [
   'runs',
   'saw a new defect',
@@ -71,34 +71,34 @@ export type Outcome = (typeof outcomes)[number];
 /** The findings that the user has accepted, or that an earlier night has reported. */
 type Accepted = readonly { readonly defect: PlantedDefect; readonly finding: Finding }[];
 
-export interface ToldRun extends JobRun {
+export interface SimulatedRun extends JobRun {
   readonly present: readonly PlantedDefect[];
   readonly weather: Weather;
   readonly accepts: boolean;
   readonly runCount: number;
 }
 
-interface Telling {
-  readonly onRun?: (name: string, run: ToldRun) => void;
+interface SimulationOptions {
+  readonly onRun?: (name: string, run: SimulatedRun) => void;
   readonly hasShortBudgets?: boolean;
 }
 
-/** Tells the story with this seed, and calls `onOutcome` for all that is true of each run. */
-export async function tellStory(
+/** Simulates the job with this seed, and calls `onOutcome` for all that is true of each run. */
+export async function simulateJob(
   seed: number,
   onOutcome: (outcome: Outcome, run: string) => void,
-  { onRun, hasShortBudgets = true }: Telling = {},
+  { onRun, hasShortBudgets = true }: SimulationOptions = {},
 ): Promise<void> {
-  const story = fc.sample(stories, { seed, numRuns: 1 })[0]!;
+  const life = fc.sample(lives, { seed, numRuns: 1 })[0]!;
   const ends = hasShortBudgets ? fc.sample(endsOfShrinking, { seed: -seed, numRuns: 5 }) : [];
-  const directory = mkdtempSync(join(tmpdir(), 'crucible-story-'));
-  const job = new Job(directory, story.isNightly);
-  const all: PlantedDefect[] = story.defects.map((defect, id) => ({ ...defect, id }));
+  const directory = mkdtempSync(join(tmpdir(), 'crucible-job-'));
+  const job = new Job(directory, life.isNightly);
+  const all: PlantedDefect[] = life.defects.map((defect, id) => ({ ...defect, id }));
   let present = [...all];
   let accepted: Accepted = [];
-  const first = { change: 'none', accepts: true, weather: story.firstWeather } as const;
+  const first = { change: 'none', accepts: true, weather: life.firstWeather } as const;
   try {
-    for (const [i, next] of [first, ...story.laterRuns].entries()) {
+    for (const [i, next] of [first, ...life.laterRuns].entries()) {
       const name = `${seed}/${i}`;
       if (next.change === 'new defect')
         present.push((all[all.length] = { ...next.added, id: all.length }));
@@ -114,12 +114,12 @@ export async function tellStory(
       const truth = { all, present, accepted, isUnchanged: next.change === 'none' };
       if (!next.accepts)
         for (const outcome of outcomesOf(run, store, truth)) onOutcome(outcome, name);
-      const findings = next.accepts || story.isNightly ? run.findings : [];
+      const findings = next.accepts || life.isNightly ? run.findings : [];
       const added = findings.map((finding) => ({ finding, defect: defectOf(finding, all)! }));
       accepted = [...accepted, ...added.filter(({ defect }) => defect !== undefined)];
     }
   } catch (cause) {
-    throw new Error(`story ${seed} did not end`, { cause });
+    throw new Error(`job ${seed} did not end`, { cause });
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

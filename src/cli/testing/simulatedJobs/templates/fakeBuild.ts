@@ -265,7 +265,7 @@ export class FakeBuild implements Build {
           onDifference: () => undefined,
         }),
     };
-    // Deriving cases from the saved plans would take longer than the rest of a story.
+    // Deriving cases from the saved plans would take longer than the rest of a job.
     const earlier = { plans: [], ...options.earlier, isBlind: true };
     return explore(cases, stageOf(options.seed), { ...options, earlier });
   }

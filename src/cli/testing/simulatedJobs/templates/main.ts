@@ -1,14 +1,15 @@
 /**
  * Runs the CI templates on pairs of fake builds, and prints their exit codes by the truth:
  *
- *   node -r esbuild-register src/cli/testing/stories/templates/main.ts [COUNT] [SEED] [TEMPLATE]
+ *   node -r esbuild-register src/cli/testing/simulatedJobs/templates/main.ts \
+ *     [COUNT] [SEED] [TEMPLATE]
  *
- * With a count of 1, it prints the story and the output of its run. A template, such as
- * `unchanged nights`, leaves out the stories of the others.
+ * With a count of 1, it prints the job and the output of its run. A template, such as
+ * `unchanged nights`, leaves out the jobs of the others.
  */
 import { excuseReasons } from '../../../../../reports/result/excuses';
 import { addTo } from '../../../../base/helpers/lists';
-import { drawStory, tell } from './story';
+import { drawJob, simulateTemplate } from './simulateTemplate';
 
 const EXAMPLES_MAX = 12;
 
@@ -17,11 +18,11 @@ async function main(count: number, firstSeed: number, template?: string): Promis
     Object.keys(excuseReasons).map((name) => [`green, with the excuse ${name}`, []]),
   );
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
-    const story = drawStory(seed);
-    if (template !== undefined && story.template !== template) continue;
-    const { code, truth, excuses, output } = await tell(story, seed);
-    const defects = story.defects.map(({ name, planted }) => [name, planted?.symptoms].join());
-    if (count === 1) console.log(JSON.stringify({ ...story, defects }), `\n${output}`);
+    const job = drawJob(seed);
+    if (template !== undefined && job.template !== template) continue;
+    const { code, truth, excuses, output } = await simulateTemplate(job, seed);
+    const defects = job.defects.map(({ name, planted }) => [name, planted?.symptoms].join());
+    if (count === 1) console.log(JSON.stringify({ ...job, defects }), `\n${output}`);
     addTo(seeds, `${truth}: exit code ${code}`, seed);
     for (const name of excuses) addTo(seeds, `green, with the excuse ${name}`, seed);
   }

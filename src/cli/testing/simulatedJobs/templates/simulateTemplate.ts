@@ -27,7 +27,7 @@ const acceptances = {
   'a request': '- { finding: wrong-response, reason: a request, until: 2099-01-01 }',
 };
 
-export interface Story extends Conditions {
+export interface TemplateJob extends Conditions {
   readonly template: 'pull request' | 'night' | 'unchanged nights';
   readonly minutes: number;
   /** The first is the one that changes. The others have the `oldRates` on both builds. */
@@ -39,7 +39,7 @@ export interface Story extends Conditions {
   readonly hasPrevious?: boolean;
 }
 
-const stories: fc.Arbitrary<Story> = fc
+const jobs: fc.Arbitrary<TemplateJob> = fc
   .constantFrom(
     'pull request',
     'pull request',
@@ -71,17 +71,17 @@ const stories: fc.Arbitrary<Story> = fc
         'nothing',
         'a run',
         'a run',
-        ...(Object.keys(acceptances) as Story['accepted'][]),
+        ...(Object.keys(acceptances) as TemplateJob['accepted'][]),
       ),
       hasPrevious: fc.boolean(),
     }),
   );
 
-export function drawStory(seed: number): Story {
-  return fc.sample(fc.noBias(stories), { seed, numRuns: 1 })[0]!;
+export function drawJob(seed: number): TemplateJob {
+  return fc.sample(fc.noBias(jobs), { seed, numRuns: 1 })[0]!;
 }
 
-export interface Told {
+export interface TemplateRun {
   readonly code: number;
   /** What the run had before it, by the truth. */
   readonly truth: string;
@@ -91,27 +91,28 @@ export interface Told {
   readonly output: string;
 }
 
-export async function tell(story: Story, seed: number): Promise<Told> {
+export async function simulateTemplate(job: TemplateJob, seed: number): Promise<TemplateRun> {
   const {
     template,
     defects: [changed, ...old],
     oldRates,
     change,
     accepted,
-  } = story;
+  } = job;
   using place = new Workplace();
+  // The published rates depend on this exact seed.
   const random = new Random(`story ${seed}`);
   const buildOf = (side: 0 | 1): FakeBuild => {
     const rates = new Map<FakeDefect, number | string>(
       oldRates.map((rate, i) => [old[i]!, rate]),
     ).set(changed!, changes[change][side]);
-    return new FakeBuild(rates, story, random);
+    return new FakeBuild(rates, job, random);
   };
   place.write('change.diff', '+++ b/a.go\n@@ -0,0 +1 @@\n+a()\n');
   place.write('nights/.accepted/flags', '--snapshot-count=10000');
   for (const folder of ['base/bin', 'nights/.accepted']) place.write(`${folder}/etcd`, 'old');
   place.write('branch/bin/etcd', template === 'unchanged nights' ? 'old' : 'new');
-  if (story.hasPrevious && template === 'unchanged nights') {
+  if (job.hasPrevious && template === 'unchanged nights') {
     place.write('nights/.accepted/previous/etcd', 'older');
     place.write('nights/.accepted/previous/flags', '--snapshot-count=10000');
   }
@@ -125,7 +126,7 @@ export async function tell(story: Story, seed: number): Promise<Told> {
       past,
     );
   if (template === 'unchanged nights') {
-    await night(place, story, `${seed}-before`, [past, buildOf(1)]);
+    await night(place, job, `${seed}-before`, [past, buildOf(1)]);
     // This is the command that the message of that night suggests.
     if (accepted !== 'nothing')
       await place.crucible('report nights --known known.yaml --update-known');
@@ -133,17 +134,22 @@ export async function tell(story: Story, seed: number): Promise<Told> {
   const builds = [buildOf(0), buildOf(1)] as const;
   const run = await (template === 'pull request' ? pullRequest : night)(
     place,
-    story,
+    job,
     String(seed),
     builds,
   );
   const excuses = run.code === 0 ? [...new Set(run.excuses)] : [];
-  return { ...run, excuses, truth: truthOf(story, builds[0].seen, past.seen) };
+  return { ...run, excuses, truth: truthOf(job, builds[0].seen, past.seen) };
 }
 
 type Builds = readonly [target: FakeBuild, baseline: FakeBuild];
 
-async function pullRequest(place: Workplace, { minutes }: Story, seed: string, builds: Builds) {
+async function pullRequest(
+  place: Workplace,
+  { minutes }: TemplateJob,
+  seed: string,
+  builds: Builds,
+) {
   const values = { $GITHUB_RUN_ID: seed, '--minutes 20': `--minutes ${minutes}` };
   const line = templateLine('pull-request.yml', 'verify etcd', values);
   const code = await place.crucible(line, ...builds);
@@ -152,7 +158,7 @@ async function pullRequest(place: Workplace, { minutes }: Story, seed: string, b
   return { code, report, excuses, output: place.output };
 }
 
-async function night(place: Workplace, { minutes }: Story, seed: string, builds: Builds) {
+async function night(place: Workplace, { minutes }: TemplateJob, seed: string, builds: Builds) {
   const line = templateLine('nightly.sh', 'nightly "etcd:', {
     $name: 'prod',
     $etcd: 'branch/bin',
@@ -168,25 +174,25 @@ async function night(place: Workplace, { minutes }: Story, seed: string, builds:
 }
 
 function truthOf(
-  story: Story,
+  job: TemplateJob,
   seen: readonly FakeDefect[],
   seenBefore: readonly FakeDefect[],
 ): string {
-  const { template, change, accepted } = story;
-  const changed = story.defects[0]!;
+  const { template, change, accepted } = job;
+  const changed = job.defects[0]!;
   if (change === 'none' || change === 'fix') {
     // A night is meant to fail once for each defect that is worse than a deviation of the API.
     const isNews =
       template !== 'pull request' && seen.some((one) => isSevere(one) && !seenBefore.includes(one));
     if (template === 'unchanged nights') {
-      const kind = story.hasPrevious ? 'with a previous build' : 'of the only build';
+      const kind = job.hasPrevious ? 'with a previous build' : 'of the only build';
       return `a second night ${kind}${isNews ? ' first saw a severe defect' : ''}`;
     }
     if (isNews) return 'a night first saw an old, severe defect';
     return change === 'fix' ? 'a fix' : 'equal builds';
   }
   if (!seen.includes(changed)) return 'no test met the change';
-  const byEntry: Partial<Record<Story['accepted'], string>> = {
+  const byEntry: Partial<Record<TemplateJob['accepted'], string>> = {
     'a run': 'listed race',
     'the table': 'listed race',
     ...(template === 'pull request' && {

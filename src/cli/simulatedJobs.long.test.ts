@@ -1,6 +1,6 @@
-/** The short form of the simulated triage. docs/benchmarks.md has the rates of 10,000 stories. */
+/** The short form of the simulated triage. docs/benchmarks.md has the rates of 10,000 jobs. */
 import { addTo } from '../base/helpers/lists';
-import { tellStory, type Outcome } from './testing/stories/story';
+import { simulateJob, type Outcome } from './testing/simulatedJobs/simulateJob';
 
 jest.setTimeout(600_000);
 
@@ -9,14 +9,14 @@ async function runsIn(seeds: readonly number[], hasShortBudgets = false) {
   const runs = new Map<Outcome, string[]>();
   try {
     for (const seed of seeds)
-      await tellStory(seed, (outcome, run) => addTo(runs, outcome, run), { hasShortBudgets });
+      await simulateJob(seed, (outcome, run) => addTo(runs, outcome, run), { hasShortBudgets });
   } finally {
     warnings.mockRestore();
   }
   return runs;
 }
 
-it('the exit codes agree with the truth in the stories with the seeds 1 to 25', async () => {
+it('the exit codes agree with the truth for the jobs with the seeds 1 to 25', async () => {
   const runs = await runsIn(
     Array.from({ length: 25 }, (_, i) => i + 1),
     true,
@@ -29,7 +29,7 @@ it('the exit codes agree with the truth in the stories with the seeds 1 to 25', 
   expect(runs.get('unchanged')!.length).toBeGreaterThan(10);
 });
 
-it('the stories that once had a false pass have none', async () => {
+it('the jobs that once had a false pass have none', async () => {
   const runs = await runsIn([
     11_015, 11_956, 12_269, 20_292, 20_627, 30_863, 32_383, 51_186, 60_632, 68_734, 106_791,
   ]);
