@@ -1,29 +1,45 @@
 /** What the options of a range request mean for the keys in its response. */
 
+import type { Handles } from '../../src/base/helpers/handles';
 import type { EtcdKeyValue, RangeInput, RangeOutput } from '../../src/history';
 import { rangeOptionsOfType } from '../../src/history/rangeOptions';
 import { isInRange } from '../etcd/keyRanges';
 
+/** A new option may change which keys a response must list, so it must be considered here. */
+type KnownOptions = Handles<
+  RangeInput,
+  | 'end'
+  | 'revision'
+  | 'limit'
+  | 'countOnly'
+  | 'sortOrder'
+  | 'sortTarget'
+  | `${'min' | 'max'}${'Mod' | 'Create'}Revision`
+  // These two do not change which keys are listed.
+  | 'serializable'
+  | 'keysOnly'
+>;
+
 const filters = rangeOptionsOfType('lowerBound', 'upperBound');
 
 /** Whether the request may omit keys because of their revisions. */
-export function isFiltered(input: RangeInput): boolean {
+export function isFiltered(input: KnownOptions): boolean {
   return filters.some((name) => Boolean(input[name]));
 }
 
 /** Whether the request asks for any order but that of ascending keys. */
-export function isSorted({ sortOrder, sortTarget }: RangeInput): boolean {
+export function isSorted({ sortOrder, sortTarget }: KnownOptions): boolean {
   return sortOrder === 'descend' || (sortTarget ?? 'key') !== 'key';
 }
 
 /** Whether the request returns the current state of exactly one key. */
-export function isCurrentGet(input: RangeInput): boolean {
+export function isCurrentGet(input: KnownOptions): boolean {
   return !input.end && !input.countOnly && !isFiltered(input) && (input.revision ?? 0) <= 0;
 }
 
 /** Returns the key up to which a response lists every existing key; null for the whole range. */
 export function completeUpTo(
-  input: RangeInput,
+  input: KnownOptions,
   { kvs = [], more }: Partial<RangeOutput>,
 ): string | null {
   const { limit = 0, countOnly } = input;
@@ -40,7 +56,7 @@ type StoredKey = Required<Omit<EtcdKeyValue, 'lease'>>;
  */
 export function selectedKeys(
   stored: readonly StoredKey[],
-  input: RangeInput,
+  input: KnownOptions,
   returned: readonly EtcdKeyValue[],
 ): readonly StoredKey[] {
   const isWithin = (revision: number, min = 0, max = 0): boolean =>

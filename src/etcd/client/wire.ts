@@ -33,6 +33,8 @@ const unionCases = {
 
 /** An option without a field in the API is a compile error. */
 type WireRange = api.RangeRequest & Record<Exclude<RangeOption, 'end'>, unknown>;
+type WirePut = api.PutRequest & Record<keyof PutInput, unknown>;
+type WireDelete = api.DeleteRangeRequest & Record<Exclude<keyof DeleteInput, 'end'>, unknown>;
 
 export const toWire = {
   range: (key: string, input: RangeInput = {}): WireRange => ({
@@ -50,7 +52,7 @@ export const toWire = {
     minCreateRevision: BigInt(input.minCreateRevision ?? 0),
     maxCreateRevision: BigInt(input.maxCreateRevision ?? 0),
   }),
-  put: (key: string, input: PutInput): api.PutRequest => ({
+  put: (key: string, input: PutInput): WirePut => ({
     key: toBuffer(key),
     value: toBuffer(input.value),
     lease: BigInt(input.lease ?? 0),
@@ -58,7 +60,7 @@ export const toWire = {
     ignoreValue: input.ignoreValue ?? false,
     ignoreLease: input.ignoreLease ?? false,
   }),
-  delete: (key: string, input: DeleteInput = {}): api.DeleteRangeRequest => ({
+  delete: (key: string, input: DeleteInput = {}): WireDelete => ({
     key: toBuffer(key),
     rangeEnd: toBuffer(input.end),
     prevKv: input.prevKv ?? false,
