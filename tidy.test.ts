@@ -164,13 +164,6 @@ describe('imports', () => {
     expect(importers.map(({ path }) => path)).toEqual([]);
   });
 
-  it('never lead from the searches to the fixed tests, which use them', () => {
-    const targets = product
-      .filter(({ path }) => isBelow(path, 'chaos/suites/searches'))
-      .flatMap((source) => importsOf(source).map((name) => resolve(source, name)));
-    expect(targets.filter((target) => isBelow(target, 'chaos/suites/fixed'))).toEqual([]);
-  });
-
   it.each([
     ['chaos/stage', '../cluster/faults/faults', true],
     ['chaos/stage', '../plans/format/plan', false],
@@ -206,6 +199,80 @@ describe('imports', () => {
     );
     expect(impure.map((source) => source.path)).toEqual([]);
     expect(reached.has('src/reference/member/driver.ts')).toBe(true);
+  });
+});
+
+/** An import from one subfolder of `parent` into another, both by their names. */
+interface InnerImport {
+  readonly path: string;
+  readonly from: string;
+  readonly to: string;
+}
+
+function subfolderOf(parent: string, path: string): string | undefined {
+  if (!isBelow(path, parent)) return undefined;
+  const [name, ...rest] = path.slice(parent.length + 1).split('/');
+  return rest.length > 0 ? name : undefined;
+}
+
+function innerImports(parent: string, files: readonly Source[]): readonly InnerImport[] {
+  const folders = new Set(files.map(({ path }) => dirname(path)));
+  return files.flatMap((source) => {
+    const from = subfolderOf(parent, source.path);
+    if (from === undefined) return [];
+    return importsOf(source)
+      .filter((specifier) => specifier.startsWith('.'))
+      .map((specifier) => resolve(source, specifier))
+      .map((target) => (folders.has(target) ? `${target}/index` : target))
+      .flatMap((target) => subfolderOf(parent, target) ?? [])
+      .filter((to) => to !== from)
+      .map((to) => ({ path: source.path, from, to }));
+  });
+}
+
+function importsOnCycles(imports: readonly InnerImport[]): readonly InnerImport[] {
+  const reachableFrom = (start: string): ReadonlySet<string> => {
+    const reached = new Set([start]);
+    for (const folder of reached) {
+      for (const { from, to } of imports) if (from === folder) reached.add(to);
+    }
+    return reached;
+  };
+  return imports.filter(({ from, to }) => reachableFrom(to).has(from));
+}
+
+describe('subfolders', () => {
+  const orders = [...layerTables.matchAll(/^- `([^`]+)`: (.*)$/gm)].map(
+    ([, parent, names]) => [parent!, codeSpans(names!)] as const,
+  );
+
+  it.each(orders)('of %s import only those that are listed before them', (parent, order) => {
+    const existing = new Set(product.flatMap(({ path }) => subfolderOf(parent, path) ?? []));
+    expect(existing).toEqual(new Set(order));
+    const upward = innerImports(parent, product).filter(
+      ({ from, to }) => order.indexOf(to) > order.indexOf(from),
+    );
+    expect(upward).toEqual([]);
+  });
+
+  it('of models, and of each folder in src, chaos and reports, form no cycle', () => {
+    const floors = product.flatMap(
+      ({ path }) => /^(?:models|(?:src|chaos|reports)\/[^/]+)(?=\/)/.exec(path) ?? [],
+    );
+    const cyclic = [...new Set(floors)].flatMap((floor) =>
+      importsOnCycles(innerImports(floor, product)),
+    );
+    expect(cyclic).toEqual([]);
+  });
+
+  it('are on a cycle even if it passes through a third folder and its index', () => {
+    const files = [
+      { path: 'models/a/x.ts', isTest: false, text: "import '../b/x';" },
+      { path: 'models/b/x.ts', isTest: false, text: "import '../c';" },
+      { path: 'models/c/index.ts', isTest: false, text: "import type { X } from '../a/x';" },
+    ];
+    expect(importsOnCycles(innerImports('models', files))).toHaveLength(3);
+    expect(importsOnCycles(innerImports('models', files.slice(1)))).toEqual([]);
   });
 });
 

@@ -1,7 +1,7 @@
 /** Every wait for a store counts only responsive time, and still ends if the store stays silent. */
 import type { RequestOutcome } from '../../src/etcd/client';
 import { Testbed } from '../plans/ledger/testbed';
-import { Members } from '../plans/execute/acting/members';
+import { Members } from '../plans/execute/members';
 import { Execution } from '../plans/execute/execution';
 import { Stage } from '../stage';
 import { findHangs } from '../stage/hangs';

@@ -8,7 +8,7 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import type { RangeOutput, RequestOf } from '../../../src/history';
 import { objectList } from '../draw/requests';
 import { hasFault, isUnderLoad, needsTraffic, type Step } from '../format/plan';
-import type { Members } from './acting/members';
+import type { Members } from './members';
 import type { Model } from './checking/model';
 import {
   hasWritten,

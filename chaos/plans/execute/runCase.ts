@@ -35,7 +35,7 @@ import { CaseFailure, isAboutPermissions, type Failure } from './failure';
 import { FaultSteps } from './acting/faultSteps';
 import { finalReads } from './probing/finalReads';
 import { disturbsCluster, firstGroupOf } from './groups';
-import { Members } from './acting/members';
+import { Members } from './members';
 import { Membership } from './acting/membership';
 import { assertNoWriteMissing, kindOfMissedWrites } from './probing/missedWrites';
 import { isKeyRequest } from './checking/replay/recording';

@@ -6,7 +6,7 @@ import type { Model } from '../checking/model';
 import type { Concurrency } from '../concurrency';
 import type { Execution } from '../execution';
 import { prefixBeside } from '../sending/traffic/trafficStore';
-import type { Members } from './members';
+import type { Members } from '../members';
 
 /** A chore may rightly wait for the silent party. Only the progress of others is judged. */
 const CHORE_MS = 3_000;

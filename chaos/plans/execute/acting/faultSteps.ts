@@ -17,7 +17,7 @@ import { REFUSAL_MS } from '../../ledger/runDamage';
 import type { Concurrency } from '../concurrency';
 import type { ContentsReader, Contents } from '../probing/contents';
 import { CaseFailure } from '../failure';
-import type { Members } from './members';
+import type { Members } from '../members';
 import type { Membership } from './membership';
 import type { Model } from '../checking/model';
 import type { Requester } from '../sending/requester';

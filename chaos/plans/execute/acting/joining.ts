@@ -3,7 +3,7 @@ import { findingKinds } from '../../../../models';
 import { hasResponse } from '../../../stage';
 import { REQUEST_MS, type Execution } from '../execution';
 import { CaseFailure } from '../failure';
-import { emptyWrite, START_FACTOR, type Members } from './members';
+import { emptyWrite, START_FACTOR, type Members } from '../members';
 
 const named = { kind: findingKinds.hang, symptom: 'no-joining', expected: 'a response' } as const;
 

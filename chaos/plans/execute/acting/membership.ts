@@ -7,7 +7,7 @@ import type { Role } from '../../format/symptoms';
 import { CaseFailure } from '../failure';
 import { memberListAt } from '../sending/memberList';
 import { expectJoining } from './joining';
-import type { Members } from './members';
+import type { Members } from '../members';
 import type { Execution } from '../execution';
 import type { Reply } from '../checking/reply';
 import { promoteUnstarted } from './unsafeChanges';

@@ -7,7 +7,7 @@ import { panicOf } from '../../../cluster/targets/logs/exitReason';
 import { endOfLog } from '../../../cluster/targets/processes/memberProcess';
 import type { RebuildStep } from '../../format/plan';
 import { CaseFailure } from '../failure';
-import type { Members } from './members';
+import type { Members } from '../members';
 import { restoreMembers, toolFor } from './restoreTool';
 import { REQUEST_MS, type Execution } from '../execution';
 

@@ -9,7 +9,7 @@ import type { Limits } from '../../format/flags';
 import { kinds } from '../../format/kinds';
 import { LONG_TTL_SECONDS } from '../../format/plan';
 import { CaseFailure } from '../failure';
-import type { Members } from './members';
+import type { Members } from '../members';
 import type { Requester } from '../sending/requester';
 import type { Execution } from '../execution';
 import { allAlarms } from '../sending/sender';

@@ -3,7 +3,7 @@ import { ClusterService, MaintenanceService, type Member } from '../../../../src
 import { kinds } from '../../format/kinds';
 import { CaseFailure } from '../failure';
 import { memberListAt } from '../sending/memberList';
-import type { Members } from './members';
+import type { Members } from '../members';
 import type { Execution } from '../execution';
 import type { Reply } from '../checking/reply';
 

@@ -2,7 +2,7 @@
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import { op, type RequestOf } from '../../../../src/history';
 import type { Addressed, RequestStep } from '../../format/plan';
-import type { Members } from '../acting/members';
+import type { Members } from '../members';
 import type { Execution } from '../execution';
 
 const PAST_READS = 4;

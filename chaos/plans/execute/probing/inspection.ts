@@ -9,7 +9,7 @@ import { op } from '../../../../src/history';
 import { lastingFaults } from '../../format/faultShapes';
 import { kinds } from '../../format/kinds';
 import { CaseFailure, type Failure } from '../failure';
-import type { Members } from '../acting/members';
+import type { Members } from '../members';
 import type { Model } from '../checking/model';
 import {
   rpcDefinitions,

@@ -17,7 +17,7 @@ import { outcomesOf } from '../checking/expected';
 import type { Request } from '../../format/plan';
 import { isEtcdRequest } from '../../format/requestShapes';
 import { CaseFailure, type Failure } from '../failure';
-import type { Members } from '../acting/members';
+import type { Members } from '../members';
 import type { Model } from '../checking/model';
 import { describeReply, objectOf } from '../checking/responses';
 import type { Execution } from '../execution';

@@ -14,7 +14,7 @@ import { isAmong } from '../checking/expectedErrors';
 import { CaseFailure } from '../failure';
 import type { Concurrency } from '../concurrency';
 import { leasedPut } from './progress';
-import type { Members } from '../acting/members';
+import type { Members } from '../members';
 import { describeReply } from '../checking/responses';
 import { REQUEST_MS, type Execution } from '../execution';
 import { disarm } from '../sending/sender';

@@ -13,7 +13,7 @@ import { waitForService, type ServiceProbe } from '../../../time/service';
 import type { Limits } from '../../format/flags';
 import { kinds } from '../../format/kinds';
 import type { ProgressKind } from '../../format/symptoms';
-import { emptyWrite, type Members, type Moment } from '../acting/members';
+import { emptyWrite, type Members, type Moment } from '../members';
 import { REQUEST_MS, type Execution } from '../execution';
 import { CaseFailure, type Failure } from '../failure';
 import { isAnswer, type Reply } from '../checking/reply';

@@ -2,7 +2,7 @@
 import { counted } from '../../../../src/base/helpers/words';
 import type { Limits } from '../../format/flags';
 import { FILLED_KEY } from '../../format/plan';
-import type { Members } from '../acting/members';
+import type { Members } from '../members';
 import { describeReply } from '../checking/responses';
 import type { Execution } from '../execution';
 import type { Requester } from './requester';

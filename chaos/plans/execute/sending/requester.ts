@@ -17,7 +17,7 @@ import { Contention } from './contention';
 import { inspectionsOf, isAnsweredLocally, mayWrite } from '../checking/expected';
 import { CaseFailure, type KnownFailures } from '../failure';
 import { waitForKey } from './keyWait';
-import type { Members } from '../acting/members';
+import type { Members } from '../members';
 import type { Recorded } from '../checking/replay/recording';
 import type { Model, Suspicion } from '../checking/model';
 import { mayTakeLong } from '../clusters/needs';

@@ -6,7 +6,7 @@ import { counted, listed } from '../../../../../src/base/helpers/words';
 import { Random } from '../../../../time/random';
 import { pause } from '../../../../time/wait';
 import type { StepOf } from '../../../format/plan';
-import type { Members } from '../../acting/members';
+import type { Members } from '../../members';
 import type { Execution } from '../../execution';
 import { isAnswer, type Reply } from '../../checking/reply';
 import { EtcdCollisions, KubernetesCollisions, type Collisions } from './collisions';

@@ -7,7 +7,7 @@ import { get } from '../../../../../src/etcd/kubernetes/requests';
 import { op, prefixEnd, type EtcdKeyValue, type OutputOf } from '../../../../../src/history';
 import { clientOf } from '../../../../cluster/targets/storeClient';
 import { FIRST_TRAFFIC_LEASE, SHORT_TTL_SECONDS, type Request } from '../../../format/plan';
-import type { Members } from '../../acting/members';
+import type { Members } from '../../members';
 import {
   hasWritten,
   isServedKeyRequest,

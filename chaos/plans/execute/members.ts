@@ -1,20 +1,20 @@
 /** The faults and roles of the members in a case, and the steps that change them. */
-import { findingKinds } from '../../../../models';
-import { listed } from '../../../../src/base/helpers/words';
-import { ROOT } from '../../../../src/etcd/kubernetes';
-import { update } from '../../../../src/etcd/kubernetes/requests';
-import type { BuiltState } from '../../../../src/base/disk/crashState';
-import { Undecided } from '../../../stage';
-import { snapshotsInstalled } from '../../../stage/gauges/snapshotLog';
-import { watchForPanic } from '../../../cluster/targets/logs/logFiles';
-import { pollUntil } from '../../../time/wait';
-import { injectLasting } from '../../faults/inject';
-import { lastingFaults, type Healing, type LastingFault } from '../../format/faultShapes';
-import { kinds } from '../../format/kinds';
-import type { FaultName, MemberChoice } from '../../format/plan';
-import type { Role } from '../../format/symptoms';
-import { CaseFailure, failureOfPanic } from '../failure';
-import type { Execution } from '../execution';
+import { findingKinds } from '../../../models';
+import { listed } from '../../../src/base/helpers/words';
+import { ROOT } from '../../../src/etcd/kubernetes';
+import { update } from '../../../src/etcd/kubernetes/requests';
+import type { BuiltState } from '../../../src/base/disk/crashState';
+import { Undecided } from '../../stage';
+import { snapshotsInstalled } from '../../stage/gauges/snapshotLog';
+import { watchForPanic } from '../../cluster/targets/logs/logFiles';
+import { pollUntil } from '../../time/wait';
+import { injectLasting } from '../faults/inject';
+import { lastingFaults, type Healing, type LastingFault } from '../format/faultShapes';
+import { kinds } from '../format/kinds';
+import type { FaultName, MemberChoice } from '../format/plan';
+import type { Role } from '../format/symptoms';
+import { CaseFailure, failureOfPanic } from './failure';
+import type { Execution } from './execution';
 
 /** A write that changes nothing, but adds an entry to the log of any store. */
 export const emptyWrite = update(`${ROOT}absent/a`, 1, '1');
