@@ -7,8 +7,8 @@ import { LONG_SECONDS, type RowContext } from '../rowContext';
 import type { RowDefinition, RowDefinitions } from '../rowDefinition';
 
 const RIVALS = 4;
-/** A race may need several tries. */
-const ROUNDS = 10;
+/** A busy machine often runs the rivals one after another, so a race needs many tries. */
+const ROUNDS = 40;
 
 /** A claim of one round, which returns whether it has succeeded. */
 type Claim = (ctx: RowContext, round: number) => Promise<unknown>;
