@@ -60,8 +60,9 @@ export function scenarioTest(scenario: Scenario, series: Series): Test {
       const ownSeconds = session.deadlineSeconds === undefined ? timedSeconds : 0;
       // The simulator blocks this process, and the table would wait for the end of a timed test.
       const after = session.jobs.get(SIMULATION) ?? session.jobs.get(API);
+      const elastic = { isElastic: true, elasticSecondsMax: usualSeconds + secondsMax };
       if (isTimed(scenario))
-        return { seconds: usualSeconds + ownSeconds, isElastic: true, weight, after };
+        return { seconds: usualSeconds + ownSeconds, ...elastic, weight, after };
       const seconds = usualSeconds * (isShortIn(session) ? SHORT_FORM_FACTOR : 1);
       // A part of a fixed scenario proves nothing, so no other one is stopped to make room for it.
       return { kind: 'fixed', seconds, isFirstSlice: false, ...amongOthers };

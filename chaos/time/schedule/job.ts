@@ -20,6 +20,8 @@ export interface Job {
   readonly isAlone?: boolean;
   /** Whether the job goes on after its work while its slot has time left. Default false. */
   readonly isElastic?: boolean;
+  /** When an elastic job stops by itself, if it does. It affects only the estimated time left. */
+  readonly elasticSecondsMax?: number | undefined;
   /** Multiplies its part of the spare time, and the time kept for its first slice. Default 1. */
   readonly weight?: number | undefined;
   /** Whether the job is left out if it would not end in time. Default: it is started anyway. */

@@ -37,6 +37,12 @@ export class Pace {
     return (this.ended.observed + sum(overdue.map(([, state]) => elapsedSecondsOf(state)))) / usual;
   }
 
+  /** Returns how much longer an elastic job would go on without a deadline. */
+  elasticSecondsLeftOf(job: Job): number {
+    const state = this.running.get(job);
+    return (job.elasticSecondsMax ?? Infinity) - (state ? elapsedSecondsOf(state) : 0);
+  }
+
   secondsLeftOf(job: Job): number {
     const state = this.running.get(job);
     const expected = job.seconds * this.factor;

@@ -222,6 +222,16 @@ it('the time left follows the pace of a job that is ten times as slow as usual',
   expect(lines).toContain('301 s, about 5 min left, 50% done');
 });
 
+it('a search with its own limit is not expected to last until a distant deadline', async () => {
+  const lines: string[] = [];
+  const run: Job['run'] = () => pause(300_000);
+  await spansOf([{ name: 'search', isElastic: true, elasticSecondsMax: 300, run }], {
+    deadlineSeconds: 14_400,
+    onProgress: (text) => lines.push(text),
+  });
+  expect(lines).toContain('60 s, about 4 min left, 0% done');
+});
+
 it('no estimate is shown while its end keeps moving', async () => {
   const lines: string[] = [];
   await spansOf([{ name: 'late', seconds: 1, takes: 60 }], {

@@ -325,8 +325,10 @@ export class Scheduler {
   private reportProgress(): void {
     const { status, queue } = this;
     const jobs = [...this.running.keys(), ...queue];
-    const fillsTime = this.endMs < Infinity && jobs.some(({ isElastic }) => isElastic);
-    const left = Math.min(this.secondsLeft, fillsTime ? Infinity : this.secondsFor(jobs));
+    const elastic = jobs.filter(({ isElastic }) => isElastic && this.endMs < Infinity);
+    const elasticLeft = Math.max(0, ...elastic.map((job) => this.pace.elasticSecondsLeftOf(job)));
+    const fillsTime = elastic.length > 0 && elasticLeft >= this.secondsLeft;
+    const left = Math.min(this.secondsLeft, Math.max(elasticLeft, this.secondsFor(jobs)));
     const time = status.describeTime(this.elapsedSeconds, left, fillsTime);
     const work = this.signal.aborted ? 'stopping' : status.describeWork(queue);
     this.options.onProgress?.(`${time}, ${work}`, status.describeParts(queue));
