@@ -105,10 +105,12 @@ export const namedDefects: readonly NamedDefect[] = [
   },
   {
     id: 'etcd:joining-an-idle-cluster',
-    title: 'A new member of a cluster with over 5,000 entries does not start until a client writes',
-    checks: ['generated-cases'],
+    title: 'A member that starts over 5,000 entries behind may not serve until a client writes',
+    checks: ['generated-cases', 'catches-up'],
     introducedIn: ['3.7.5'],
-    isShownBy: ({ traits }) => hasAll(traits, 'joins after a write', 'aged'),
+    isShownBy: ({ traits }) =>
+      hasAll(traits, 'joins after a write', 'aged') ||
+      hasAll(traits, 'joins after a write', 'needs a snapshot'),
   },
   {
     id: 'etcd:rejected-peer-url',

@@ -32,6 +32,8 @@ import {
 
 const VALUE_BYTES = 512;
 const RECOVER_LIMIT_MS = 60_000;
+/** A follower that is only slow is unlikely to be ready within this time after a further write. */
+const AFTER_WRITE_MS = 5_000;
 const IDLE_LIMIT_MS = 20_000;
 const WATCH_LIMIT_MS = 60_000;
 /** Writes between two checks of whether the follower's last entry has been compacted. */
@@ -118,12 +120,16 @@ async function fallBehind(stage: Stage, step: LagStep): Promise<LagOutcome> {
   const isReset = step.cause === 'partition' && cluster.capabilities.has('reset');
   const keepsConnections = step.cause !== 'kill' && !isReset;
   let caughtUp = false;
+  let hasWaitedForWrite = false;
   const fault = {
     ...faults[step.cause]({ member: follower }),
     name: `${step.cause}, lag ${step.distance}`,
     // Record a follower that does not catch up as a failure, instead of ending the test.
     verifyHealed: async () => {
-      caughtUp = await catchUp(stage, follower);
+      caughtUp = await catchUp(stage, follower, RECOVER_LIMIT_MS);
+      if (caughtUp) return;
+      await stage.write({ count: 1, key: () => 'k0', valueBytes: VALUE_BYTES, members: others });
+      hasWaitedForWrite = await catchUp(stage, follower, AFTER_WRITE_MS);
     },
   };
   const { missed, before, healMs } = await stage.during(fault, async () => {
@@ -147,7 +153,8 @@ async function fallBehind(stage: Stage, step: LagStep): Promise<LagOutcome> {
   const seen = !hasCounts ? 'unknown' : installed > installedBefore ? 'snapshot' : 'log';
   const expected = predict(keepsConnections, matched, logStarts);
   const watched = reader && (await watchProblems(stage, reader, stage.writer.revision - revision));
-  return { ...step, lag: missed, expected, seen, recoveredMs, watchErrors: watched };
+  const recovery = { recoveredMs, hasWaitedForWrite };
+  return { ...step, lag: missed, expected, seen, ...recovery, watchErrors: watched };
 }
 
 /**
@@ -186,10 +193,10 @@ async function writeUntilCompacted(stage: Stage, leader: string, matched: number
 }
 
 /** Waits for the follower to serve the last write, and returns whether it did so in time. */
-function catchUp(stage: Stage, follower: string): Promise<boolean> {
+function catchUp(stage: Stage, follower: string, limitMs: number): Promise<boolean> {
   const options = { endpoint: stage.names.indexOf(follower), timeoutMs: 2_000 };
   stage.client.reconnect(options.endpoint);
-  return stage.becomesTrue(RECOVER_LIMIT_MS, async () => {
+  return stage.becomesTrue(limitMs, async () => {
     // Use a serializable read, which needs no leader. The Status RPC is stale after a snapshot.
     const read = await stage.client.range({ key: 'k0', serializable: true }, options);
     return read.type === 'ok' && read.revision >= stage.writer.revision;

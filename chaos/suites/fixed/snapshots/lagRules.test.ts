@@ -1,4 +1,5 @@
 /** Tests the catch-up predictions and checks for lagging followers. */
+import { listedNamesOf } from '../../../../reports/defects/listedDefects';
 import { compactedInLog, retainedEntries } from '../../../stage/gauges/logWindow';
 import {
   checkAsPredicted,
@@ -93,6 +94,18 @@ describe('the checks of a lagging follower', () => {
   it('fail when a follower does not catch up in time', () => {
     expect(checkRecovered([outcome({})], 1_000).verdict).toBe('ok');
     expect(checkRecovered([outcome({ recoveredMs: undefined })], 1_000).verdict).toBe('fail');
+  });
+
+  it('do not let a follower that waited for a write stand for one that never caught up', () => {
+    const stuck = outcome({ ...bySnapshot, recoveredMs: undefined });
+    const waiting = { ...stuck, hasWaitedForWrite: true };
+    const namesOf = (...outcomes: LagOutcome[]) => {
+      const finding = checkRecovered(outcomes, 1_000).finding!;
+      return [finding.signature, ...listedNamesOf(finding)];
+    };
+    expect(namesOf(waiting)).toEqual(['catches-up:until-a-write', 'etcd:joining-an-idle-cluster']);
+    expect(namesOf({ ...waiting, expected: 'log' })).toEqual(['catches-up:until-a-write']);
+    expect(namesOf(waiting, stuck)).toEqual(['catches-up']);
   });
 });
 

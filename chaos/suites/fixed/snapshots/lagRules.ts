@@ -27,6 +27,8 @@ export interface LagOutcome extends LagStep {
   readonly expected: CatchUpMethod | 'either';
   readonly seen: CatchUpMethod | 'unknown';
   readonly recoveredMs: number | undefined;
+  /** Set if the follower missed its time limit, and then caught up as soon as a client wrote. */
+  readonly hasWaitedForWrite?: boolean;
   /** Problems of the watch at the follower; undefined if no watch survived the lag. */
   readonly watchErrors: readonly string[] | undefined;
 }
@@ -79,8 +81,10 @@ export function predict(
   return 'either';
 }
 
-function describeLag({ cause, lag, expected, seen, recoveredMs }: LagOutcome): string {
-  const time = recoveredMs === undefined ? 'never' : `after ${Math.round(recoveredMs)} ms`;
+function describeLag(outcome: LagOutcome): string {
+  const { cause, lag, expected, seen, recoveredMs, hasWaitedForWrite } = outcome;
+  const lateTime = hasWaitedForWrite ? 'only after another write' : 'never';
+  const time = recoveredMs === undefined ? lateTime : `after ${Math.round(recoveredMs)} ms`;
   return `${cause}, ${lag} entries behind: ${seen} (expected ${expected}), caught up ${time}`;
 }
 
@@ -92,16 +96,23 @@ function problemOf(wrong: readonly LagOutcome[], observed: string, lines = wrong
 export function checkRecovered(outcomes: readonly LagOutcome[], limitMs: number): CheckResult {
   const late = outcomes.filter(({ recoveredMs }) => recoveredMs === undefined);
   const slowest = Math.max(0, ...outcomes.map(({ recoveredMs }) => recoveredMs ?? 0));
+  // A follower that stays behind even after a write is more severe, so it names the finding.
+  const needsWrite = late.length > 0 && late.every(({ hasWaitedForWrite }) => hasWaitedForWrite);
+  const failureTitle = `A follower did not catch up within ${limitMs / 1_000} s`;
   const check = defineCheck({
     id: 'catches-up',
     title: `A follower catches up within ${limitMs / 1_000} s`,
-    failureTitle: `A follower did not catch up within ${limitMs / 1_000} s`,
+    failureTitle: needsWrite ? `${failureTitle}, until a client wrote` : failureTitle,
+    ...(needsWrite && { cause: 'until-a-write' }),
     category: 'outage',
     evidence: { faults: 1 },
   });
   const evidence = { faults: outcomes.length, counts: { 'ms at most': Math.round(slowest) } };
   const observed = `the follower stayed behind after ${late.length} of ${outcomes.length} faults`;
-  return decided(check, evidence, problemOf(late, observed));
+  const problem = problemOf(late, observed);
+  const traits = needsWrite ? ['joins after a write'] : [];
+  if (late.every(({ expected }) => expected !== 'log')) traits.push('needs a snapshot');
+  return decided(check, evidence, problem && { ...problem, traits });
 }
 
 const logOrSnapshot = defineCheck({
