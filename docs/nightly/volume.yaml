@@ -4,7 +4,7 @@ kind: PersistentVolumeClaim
 metadata: { name: etcd-nightly }
 spec:
   accessModes: [ReadWriteOnce]
-  resources: { requests: { storage: 5Gi } }
+  resources: { requests: { storage: 8Gi } }
 ---
 apiVersion: v1
 kind: Pod
