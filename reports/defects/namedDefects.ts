@@ -106,7 +106,7 @@ export const namedDefects: readonly NamedDefect[] = [
   {
     id: 'etcd:joining-an-idle-cluster',
     title: 'A member that starts over 5,000 entries behind may not serve until a client writes',
-    checks: ['generated-cases', 'catches-up'],
+    checks: ['generated-cases'],
     introducedIn: ['3.7.5'],
     isShownBy: ({ traits }) =>
       hasAll(traits, 'joins after a write', 'aged') ||
