@@ -97,12 +97,14 @@ const withoutTypes = operations.map((line) => line.replace(' as const', ''));
 describe('the packed tarball', () => {
   it('contains no tests, sources or build-only files', () => {
     const unwanted = /\.(?:test|property|chaos)\.|\/testing|tsbuildinfo|\.map$/;
-    const sources =
-      /^(?:bench|src|models|chaos(?!\/(?:stores|plans\/saved)\/|.*\.pl$|.*\/helpers\.sh$)|\.)/;
-    const packaged = files.filter((path) => !/^docs\/(?:example|recipes)\//.test(path));
+    const sources = /^(?:bench|src|models|chaos|\.)/;
+    const data = /^chaos\/(?:stores|plans\/saved)\/|\.pl$|\/(?:helpers\.sh|olderPlans\.json)$/;
+    const examples = /^docs\/(?:example|recipes)\//;
+    const packaged = files.filter((path) => !examples.test(path) && !data.test(path));
     expect(packaged.filter((path) => unwanted.test(path) || sources.test(path))).toEqual([]);
     expect(files).toContain('chaos/cluster/targets/fileCalls/gate.pl');
     expect(files).toContain('chaos/stage/script/helpers.sh');
+    expect(files).toContain('chaos/suites/record/parts/olderPlans.json');
     expect(files).toContain('chaos/plans/saved/watch-from-compaction.json');
     expect(files.filter((path) => path.includes('mutants/'))).toEqual([]);
     expect(files).toEqual(expect.arrayContaining(['LICENSE', 'NOTICE', 'README.md']));
