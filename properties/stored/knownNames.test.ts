@@ -52,6 +52,17 @@ it.each([
   expect(unmatchableNotes(known)).toEqual([]);
 });
 
+it('the known.yaml of b03218d3 keeps the sizes and the allocations that it accepts', () => {
+  const known = parseKnownFailures(readFileSync(storedBy('b03218d3', 'known.yaml'), 'utf8'));
+  expect(known.map(({ size, allocations }) => [size, allocations?.length])).toEqual([
+    [{ bytesPerWrittenByte: 2 }, undefined],
+    [{ bytes: 2_300, goroutines: 1, objects: 20 }, 13],
+    [{ bytes: 390, objects: 6.5 }, 7],
+    [{ bytes: 430, objects: 8 }, 5],
+    [undefined, undefined],
+  ]);
+});
+
 it.each(['etcd-io/etcd#1', 'etcd-io/etcd#22376', 'a-renamed-situation'])(
   'a name that no finding on etcd 3.5.0 has is detected: %s',
   (name) => expect(isReportable(name)).toBe(false),

@@ -58,6 +58,7 @@ it.each([
   ['4685e2a2', 'record.jsonl.gz', 'etcd'],
   ['906cbd41', 'known.records/kine.kubernetes.jsonl', 'kubernetes'],
   ['026c7f35', 'known.records/kine.kubernetes.jsonl', 'kubernetes'],
+  ['b03218d3', 'record.jsonl.gz', 'kubernetes'],
 ] as const)('the record of %s is compared on all of its own plans', (version, file, profile) => {
   const bytes = readFileSync(storedBy(version, file));
   const record = parseRecord((file.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString());
@@ -69,6 +70,12 @@ it.each([
 
 it('the record of 026c7f35 opens, and is written back as it was', () => {
   const stored = readFileSync(storedBy('026c7f35', 'known.records/kine.kubernetes.jsonl'), 'utf8');
+  expect(recordText(parseRecord(stored))).toBe(stored);
+});
+
+it('the record of b03218d3, which has its plans, is written back as it was', () => {
+  const stored = gunzipSync(readFileSync(storedBy('b03218d3', 'record.jsonl.gz'))).toString();
+  expect(stored).toContain('"plan":');
   expect(recordText(parseRecord(stored))).toBe(stored);
 });
 

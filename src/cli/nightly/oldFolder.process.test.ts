@@ -2,17 +2,19 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 
-import { packageDirectory } from '../../../reports';
+import { storedBy, versionsWith } from '../../../properties/stored/testing/versions';
 import { storedRuns } from '../../../reports/result/storedRuns';
 import { FakeJob } from './testing/fakeJob';
 
-const ARCHIVE = join(packageDirectory(), 'properties/stored/026c7f35/nights.tgz');
+const cases = versionsWith('nights.tgz').flatMap((version) =>
+  [0, -9_000].map((hours) => [version, hours] as const),
+);
 
-it.each([0, -9_000])(
-  'a night follows the night of 026c7f35, with a clock that is off by %i hours',
-  async (hours) => {
+it.each(cases)(
+  'a night follows the night of %s, with a clock that is off by %i hours',
+  async (version, hours) => {
     using job = new FakeJob();
-    execFileSync('tar', ['-xzf', ARCHIVE, '-C', job.root]);
+    execFileSync('tar', ['-xzf', storedBy(version, 'nights.tgz'), '-C', job.root]);
     const folder = join(job.root, 'nights');
     const [old] = storedRuns(folder).runs;
     job.shiftClock(hours);
