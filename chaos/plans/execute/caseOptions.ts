@@ -9,6 +9,8 @@ export interface CaseOptions extends ModelOptions {
   readonly isKnown: (failure: Failure, used: ReadonlySet<FeatureName>) => boolean;
   /** The phase of the failure that is sought. Later ones are left out. Default: none is. */
   readonly lastPhase?: Phase;
+  /** The symptom that is sought. It is checked even if a failed row has switched its field off. */
+  readonly soughtSymptom?: string | undefined;
   /** Whether member 0 is the cluster's first one, and not its leader. Default false. */
   readonly keepsOrder?: boolean;
   /** Whether a request that the store does not support ends the case. Default false. */

@@ -38,7 +38,8 @@ export interface ExecutorOptions extends LedgerOptions {
   readonly search?: keyof typeof firstLeases | undefined;
 }
 
-export interface RunOptions extends Pick<CaseOptions, 'isKnown' | 'lastPhase'>, ClusterUse {
+export interface RunOptions
+  extends Pick<CaseOptions, 'isKnown' | 'lastPhase' | 'soughtSymptom'>, ClusterUse {
   /** The responsive time after which something that should happen has failed. Default 20 s. */
   readonly patienceMs?: number;
   /** Runs the steps. Default: `runCase`, which judges them. */

@@ -118,7 +118,8 @@ class Case {
       : execution.sender.prefix === ''
         ? rangeOfAllKeys
         : readOwnKeys;
-    this.leftOut = brokenFields(execution.cluster.flaws).flatMap(symptomsOfField);
+    const ofFlaws = brokenFields(execution.cluster.flaws).flatMap(symptomsOfField);
+    this.leftOut = ofFlaws.filter((symptom) => symptom !== options.soughtSymptom);
     const ignored = [...ignores, ...(plan.ignores ?? []), ...this.leftOut];
     const skipsRevisions = hasGaps || ignored.includes('wrong-revision');
     // Kubernetes needs no error for a compacted revision, as long as the response is right.

@@ -107,6 +107,7 @@ export async function replayOnce(
       : isSought(sought, failure) && (sought.step ?? failure.step) === failure.step;
   const result = await observe(runner, plan, {
     lastPhase: sought.phase ?? 'checks',
+    soughtSymptom: sought.symptom,
     ...options,
     goesPast: (failure) => !isShown(failure) && (goesPast?.(failure) ?? true),
     onOther: (found) => isShown(found.failure) || onOther?.(found),
