@@ -65,7 +65,8 @@ const texts: Readonly<Record<ProgressKind, readonly [actual: string, expected: s
 const TTL_MS_MAX = 10_000;
 /** A member that has failed one check gets this share of the time to show that it serves reads. */
 const SECOND_WAIT_SHARE = 0.25;
-const SHORT_WAIT_SHARE = 0.075;
+/** With less, a busy machine would blame a hang on the client that left after its real cause. */
+const SHORT_WAIT_SHARE = 0.15;
 
 export class Progress {
   /** Whether the alarms that the steps may have raised are disarmed. */

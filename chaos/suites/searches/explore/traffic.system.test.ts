@@ -92,8 +92,10 @@ it('each hang of a plan is reported, with the client whose leaving ends it', asy
     this.hasSent = true;
     return right.apply(this, given).then((file) => {
       const close = file.close.bind(file);
-      this.propose = () => { ${NEVER} };
-      file.close = () => (isFirst && (this.propose = propose), close());
+      let release;
+      const released = new Promise((resolve) => (release = resolve));
+      this.propose = (...own) => released.then(() => propose.apply(this, own));
+      file.close = () => (isFirst && release(), close());
       return file;
     });`,
   );
@@ -101,7 +103,7 @@ it('each hang of a plan is reported, with the client whose leaving ends it', asy
   const steps = [silence, { ...silence, chores: [{ f: 'hashKv' }] }] as const;
   const seen: Failure[] = [];
   const options = {
-    patienceMs: 10_000,
+    patienceMs: 15_000,
     onOther: (found: Counterexample) => seen.push(found.failure),
   };
   await observe(executorOf(plantedWith(defect)), { cluster: { members: 1 }, steps }, options);
