@@ -47,8 +47,11 @@ it('rows that fail with the same plan are one finding, whose script shows it', a
     module: 'kv/stateMachine',
     className: 'StateMachine',
     method: 'execute',
-    first: `const [{ kind, request }] = given, gone = (this.gone ??= new Set());
-    if (kind === 'deleteRange' && !request.rangeEnd) gone.add(request.key);
+    first: `const [{ kind, request }] = given;
+    const written = (this.written ??= new Set()), gone = (this.gone ??= new Set());
+    if (kind === 'put') written.add(request.key);
+    if (kind === 'deleteRange' && !request.rangeEnd && written.has(request.key))
+      gone.add(request.key);
     if (kind === 'put' && gone.has(request.key))
       given[0] = { ...given[0], request: { ...request, value: 'old' } };`,
   };

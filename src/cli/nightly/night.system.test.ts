@@ -47,7 +47,7 @@ describeWithEtcd('a night', () => {
       /^The backup of prod from \d\d:\d\d UTC restores in [\d.]+ s, but fails /,
     );
     expect(message).toMatch(/^• .*log-size.*"status".*Remedy: .*split "status"/m);
-    expect(message).toMatch(/^Warning: a large value of 488 KiB was written 25 times/m);
+    expect(message).toMatch(/^• The Raft log .* of 488 KiB was written 25 times/m);
     expect(message).toContain('backups/1/snapshot');
     const page = readFileSync(join(ROOT, 'public/index.html'), 'utf8');
     expect(page).not.toMatch(/href="(?!https:|data:)/);
