@@ -58,7 +58,7 @@ export const generatedSymptoms: Readonly<Record<string, readonly Symptom[]>> = {
   ],
   'etcd-io/etcd#14102': [perhaps(having('damaged data'))],
   'etcd-io/etcd#22327': [having('field Maintenance.header')],
-  'etcd-io/etcd#22445': [crash],
+  'etcd-io/etcd#22445': [crash, ofKind(['duplicates'], ...overlapTraits)],
   'etcd-io/etcd#13554': [crash],
   'etcd-io/etcd#14110': [crash],
   'etcd-io/etcd#13172': [having('no expiry', 'auth'), having('no valid token', '--snapshot-count')],

@@ -37,6 +37,11 @@ export function listedNamesOf(finding: Finding): readonly string[] {
   return namedDefects.filter(matches).map(({ id }) => id);
 }
 
+/** Returns the defects whose cause the run has seen in this finding. */
+export function seenCausesOf(finding: Finding): readonly string[] {
+  return namedDefects.filter(({ isCauseOf }) => isCauseOf?.(finding)).map(({ id }) => id);
+}
+
 /** Returns the first defect of the store's release by whose name known.yaml accepts a finding. */
 export function namedDefectOf(
   finding: Finding,

@@ -24,6 +24,10 @@ const withheldCrashes = ['dfc0ef40', 'b3558597'];
 const hasAll = (own: readonly string[] = [], ...wanted: readonly string[]): boolean =>
   wanted.every((one) => own.includes(one));
 
+/** The run has seen that the hang ends when the client of the backup leaves. */
+const isBlockedByBackup = ({ traits }: Finding): boolean =>
+  hasAll(traits, 'blocked by snapshot', 'blocked beside defragment');
+
 /** These symptoms name their defect, whatever the plan. */
 const bySymptom = (...symptoms: readonly string[]): Pick<NamedDefect, 'checks' | 'isShownBy'> => ({
   checks: ['generated-cases'],
@@ -101,7 +105,8 @@ export const namedDefects: readonly NamedDefect[] = [
     title: 'A member that is defragmented serves nothing until a stalled backup has ended',
     checks: ['generated-cases'],
     introducedIn: ['3.4.23'],
-    isShownBy: ({ traits }) => hasAll(traits, 'blocked by snapshot', 'blocked beside defragment'),
+    isShownBy: isBlockedByBackup,
+    isCauseOf: isBlockedByBackup,
   },
   {
     id: 'etcd:joining-an-idle-cluster',

@@ -52,6 +52,12 @@ describe.each([
     fc.assert(fits, { numRuns: 150, endOnFailure: true });
   });
 
+  it('can run a silence on one member, although one of its chores needs peers', () => {
+    const silence = { f: 'silence', of: ['snapshot'], chores: [{ f: 'lead' }] } as const;
+    const result = fittedOrReason({ cluster: { members: 1 }, steps: [silence] }, scope);
+    expect(typeof result).toBe(kind.isLive ? 'string' : 'object');
+  });
+
   it('replays every plan that shrinking or an experiment makes, whatever it lacks', async () => {
     const limits = { sizes: [1, 3], keepsRequests: kind.isKubernetes };
     // Every target that can stop a member or cut its power can also kill it.

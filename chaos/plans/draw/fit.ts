@@ -33,10 +33,13 @@ export function fitted(plan: Plan, scope: Scope): Plan {
       `the plan needs ${counted(cluster.members, 'member')}, and the target has ${sizes[0]}`,
     );
   const possible = features.get(cluster.members) ?? features.get(3)!;
+  // A silence that was shrunk to one member may keep a chore that does nothing without peers.
+  const isIdle = (step: Step, name: FeatureName): boolean =>
+    step.f === 'silence' && features.get(3)?.includes(name) === true;
   const requiredFeaturesOf = (step: Step): readonly FeatureName[] =>
-    featuresOfStep(step).filter(
-      (name) => !(name === 'transactions' && isKubernetes && isGuardedWrite(step)),
-    );
+    featuresOfStep(step)
+      .filter((name) => !(name === 'transactions' && isKubernetes && isGuardedWrite(step)))
+      .filter((name) => !isIdle(step, name));
   const needed = [...featuresOfCluster(cluster), ...steps.flatMap(requiredFeaturesOf)];
   const missing = needed.find((name) => !possible.includes(name));
   const reason = isLive ? 'is not safe on a live cluster' : 'this target or profile lacks';

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 
 import type { Finding } from '../../../models';
 import { formerNamesOf } from '../../../reports/verdict/known/knownFailures';
-import { listedNamesOf } from '../../../reports/defects/listedDefects';
+import { listedNamesOf, seenCausesOf } from '../../../reports/defects/listedDefects';
 import type { Precedent } from './compareBuilds';
 import type { Plan } from '../format/plan';
 import { planText, writePlan } from '../format/planFile';
@@ -175,6 +175,18 @@ export class Register {
       !this.stored.some(({ names }) => names.includes(name));
     const names = [finding.signature, ...formerNamesOf(finding), ...this.listedNamesOf(result)];
     if (!names.some(isAccepted)) return false;
+    this.add({ ...result, knownBy: 'name' }, source);
+    return true;
+  }
+
+  /**
+   * Records a failure whose cause the run has seen, if known.yaml accepts that cause and the other
+   * build's release has it too. Returns whether it did. No rerun could then change the verdict.
+   */
+  addIfCauseIsAccepted(result: Result, source: Source, ofOtherBuild?: readonly string[]): boolean {
+    const isAccepted = (id: string): boolean =>
+      this.options.earlier?.accepted?.includes(id) === true && (ofOtherBuild?.includes(id) ?? true);
+    if (!seenCausesOf(this.findingOf(result)).some(isAccepted)) return false;
     this.add({ ...result, knownBy: 'name' }, source);
     return true;
   }

@@ -140,6 +140,7 @@ export class Triage {
     if (this.absorbsAtOnce(found, origin)) return;
     const source = this.placed(origin);
     const work = this.investigationOf(found, source);
+    if (this.hasAcceptedCause(work, source)) return;
     using _examining = this.backlog.beginExamining(found.failure);
     using _comparing = this.mayRepeat(work, source)
       ? this.beginComparing(source, titleOf(found.failure))
@@ -249,6 +250,13 @@ export class Triage {
     return true;
   }
 
+  /** Confirming a hang takes minutes, which a job would spend on the same defect in each run. */
+  private hasAcceptedCause({ found, result }: Investigation, source: Source): boolean {
+    const { otherBuild } = this.options;
+    const listed = otherBuild && (otherBuild.listed ?? []);
+    return needsRepeat(found.failure) && this.register.addIfCauseIsAccepted(result, source, listed);
+  }
+
   private isExcusedByName({ outcome, result }: Investigation, source: Source): boolean {
     return outcome === 'confirmed' && this.register.addIfAccepted(result, source);
   }
@@ -281,6 +289,7 @@ export class Triage {
     work.restorePast();
     const { found, outcome } = work;
     const { failure } = found;
+    if (outcome === 'open' && this.hasAcceptedCause(work, source)) return;
     const doubt = (reason: string): void => this.options.onDoubt(reason, found, source.caseNumber);
     if (outcome === 'dismissed')
       return doubt(`a failure did not recur: ${failure.actual}; expected: ${failure.expected}`);
