@@ -13,7 +13,8 @@ export function pause(delayMs: number, signal?: AbortSignal): Promise<void> {
       signal?.removeEventListener('abort', finish);
       resolve();
     };
-    const timer = setTimeout(finish, delayMs);
+    // A deadline may have passed already, and Node prints a warning for a negative delay.
+    const timer = setTimeout(finish, Math.max(0, delayMs));
     signal?.addEventListener('abort', finish, { once: true });
   });
 }
