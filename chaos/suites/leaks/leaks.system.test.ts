@@ -15,7 +15,8 @@ import * as builtIn from './builtIn';
 import { checkFake } from './testing/fakeHeap';
 import { leakSituations } from './tests';
 
-jest.setTimeout(900_000);
+// The whole check with a proof takes a quarter of an hour beside other tests.
+jest.setTimeout(3_600_000);
 const out = mkdtempSync(join(tmpdir(), 'crucible-leaks-'));
 afterAll(() => rmSync(out, { recursive: true, force: true }));
 

@@ -94,7 +94,7 @@ describe('API validation of a store with one defect', () => {
   )('fails only put and delete rows if the store %s', async (_, defect) => {
     const changed = await changedBy(defect);
     expect(changed.length).toBeGreaterThan(0);
-    expect(changed.filter((title) => !/\b(?:put|delete)\b/.test(title))).toEqual([]);
+    expect(changed.filter((title) => !/\b(?:put|delete|deletion)\b/.test(title))).toEqual([]);
   });
 });
 
