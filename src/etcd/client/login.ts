@@ -100,7 +100,7 @@ export class Login {
     for (let tries = 0; tries < 2 && this.current === stale; tries++) {
       if (this.permanentFailure !== undefined) return this.permanentFailure;
       const shared = this.pendingLogins.get(target.endpoint);
-      const leftMs = deadline - performance.now();
+      const leftMs = Math.max(0, deadline - performance.now());
       const failure = await new Promise<Failure | undefined>((resolve) => {
         const late = this.failure('deadlineExceeded', target, 'timed out');
         const timer = setTimeout(() => resolve(late), leftMs);
