@@ -13,6 +13,7 @@ import type { CaseResult } from '../execute/caseResult';
 import type { Failure } from '../execute/failure';
 import { titleOf } from '../execute/titles';
 import { SecondaryFailures, type Origin } from './secondaryFailures';
+import { Acceptance } from './acceptance';
 import { Backlog } from './backlog';
 import { compare, couldExplain, lackingTriggers, type Comparison } from './comparison';
 import { ComparisonClock, unlessOutOfTime } from './comparisonClock';
@@ -22,7 +23,7 @@ import { factsOfDefect, unfinished, type Counterexample } from './defects';
 import { Investigation, type Result } from './investigation';
 import type { TriageOptions } from './options';
 import { inBoth } from './compareBuilds';
-import { buildsWith, failsOn, needsPlan } from './otherBuild';
+import { buildsWith, failsOn } from './otherBuild';
 import { alwaysFails, noRuns } from './rates';
 import { Register, type Source } from './register';
 import { isSought, mayGoPast, observe, type KnownSymptoms, type Runner } from './replay';
@@ -40,6 +41,7 @@ export class Triage {
   readonly clock: ComparisonClock;
   /** Whether a failure is known that only this build has. */
   hasDifference = false;
+  private readonly acceptance: Acceptance;
   private readonly secondaryFailures: SecondaryFailures;
   /** The stored defect that a failure has repeated, by its symptom and the outline of its plan. */
   private readonly repeats = new Map<string, StoredDefect>();
@@ -51,6 +53,7 @@ export class Triage {
     const { earlier, fit = (plan) => plan } = options;
     this.stored = storedDefectsOf(earlier?.plans ?? [], fit);
     this.register = new Register(this.stored, options);
+    this.acceptance = new Acceptance(this.register, options);
     this.backlog = new Backlog(this.stored);
     this.clock = new ComparisonClock(earlier?.limitsComparisons ?? false);
     const mayPass = this.stored.length > 0 || earlier?.accepted?.length || options.otherBuild;
@@ -140,7 +143,7 @@ export class Triage {
     if (this.absorbsAtOnce(found, origin)) return;
     const source = this.placed(origin);
     const work = this.investigationOf(found, source);
-    if (this.hasAcceptedCause(work, source)) return;
+    if (this.acceptance.byCause(work, source)) return;
     using _examining = this.backlog.beginExamining(found.failure);
     using _comparing = this.mayRepeat(work, source)
       ? this.beginComparing(source, titleOf(found.failure))
@@ -180,14 +183,14 @@ export class Triage {
       if (stored.isIdenticalTo(failure)) return repeat(stored);
     }
     if (other?.sharedCrashes?.includes(failure.symptom)) work.builds = inBoth;
-    if (this.isExcusedByBuild(work, source)) return;
+    if (this.acceptance.byBuild(work, source)) return;
     const precedent = other && register.precedentOf(work.result, other.listed);
     // A listed race is known to need no past, and its many runs must be short.
     await work.checkPast(precedent !== 'listed');
     if (await this.isConsequence(work)) return;
     if (other) work.builds ??= await buildsWith(work, { own, other }, precedent);
     if (work.outcome === 'dismissed') return this.settle(work, source);
-    if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
+    if (this.acceptance.byBuild(work, source) || this.acceptance.byName(work, source)) return;
     let comparison = await this.compareWithAll(work, source, false);
     if (comparison.outcome === 'repeats') return repeat(comparison.stored);
     // Nothing but its symptom is known of a defect whose plan has never failed again.
@@ -242,25 +245,6 @@ export class Triage {
     return cause !== undefined;
   }
 
-  /** Records a failure that both builds have, unless it needs more work in spite of that. */
-  private isExcusedByBuild({ builds, found, result }: Investigation, source: Source): boolean {
-    if (builds?.outcome !== 'both') return false;
-    if (needsPlan(this.options.otherBuild!, found.failure)) return this.register.countsAgain(found);
-    this.register.addShared(result, source);
-    return true;
-  }
-
-  /** Confirming a hang takes minutes, which a job would spend on the same defect in each run. */
-  private hasAcceptedCause({ found, result }: Investigation, source: Source): boolean {
-    const { otherBuild } = this.options;
-    const listed = otherBuild && (otherBuild.listed ?? []);
-    return needsRepeat(found.failure) && this.register.addIfCauseIsAccepted(result, source, listed);
-  }
-
-  private isExcusedByName({ outcome, result }: Investigation, source: Source): boolean {
-    return outcome === 'confirmed' && this.register.addIfAccepted(result, source);
-  }
-
   /** A failure that the accepted build does not have cannot be one of its accepted defects. */
   private isNewInBuild(builds: Result['builds']): boolean {
     return builds?.outcome === 'only' && this.options.otherBuild!.isAccepted;
@@ -289,13 +273,13 @@ export class Triage {
     work.restorePast();
     const { found, outcome } = work;
     const { failure } = found;
-    if (outcome === 'open' && this.hasAcceptedCause(work, source)) return;
+    if (outcome === 'open' && this.acceptance.byCause(work, source)) return;
     const doubt = (reason: string): void => this.options.onDoubt(reason, found, source.caseNumber);
     if (outcome === 'dismissed')
       return doubt(`a failure did not recur: ${failure.actual}; expected: ${failure.expected}`);
     const cause = this.stored.find((stored) => stored.isIdenticalTo(failure));
     if (cause !== undefined) return this.absorb(cause, found, source);
-    if (this.isExcusedByBuild(work, source) || this.isExcusedByName(work, source)) return;
+    if (this.acceptance.byBuild(work, source) || this.acceptance.byName(work, source)) return;
     const pend = (why: string): void => doubt(this.register.addPending(found, why, source));
     // The trials of an ordinary comparison go on after the search, and decide the failure then.
     const isOwnDefect =
