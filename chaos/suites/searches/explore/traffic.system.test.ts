@@ -84,20 +84,23 @@ sampled(3, it.concurrent).each<[RegExp, Plan['steps'], PlantedDefect]>([
 });
 
 it('each hang of a plan is reported, with the client whose leaving ends it', async () => {
-  // Writes wait while a backup is being sent, and for ever after the second one has begun.
+  // After the first large values, small writes wait until a backup has ended, and after the next
+  // ones they wait for ever. A hang that began with the backup would race with the check.
   const defect = ofBackend(
-    'snapshotFile',
-    `const { propose } = this;
-    const isFirst = !this.hasSent;
-    this.hasSent = true;
-    return right.apply(this, given).then((file) => {
-      const close = file.close.bind(file);
-      let release;
-      const released = new Promise((resolve) => (release = resolve));
-      this.propose = (...own) => released.then(() => propose.apply(this, own));
-      file.close = () => (isFirst && release(), close());
-      return file;
-    });`,
+    'propose',
+    `const { snapshotFile } = this;
+    const untilBackupEnds = (release) => {
+      this.snapshotFile = async () => {
+        const file = await snapshotFile.call(this);
+        const close = file.close.bind(file);
+        file.close = () => ((this.hasSent = true), release(), close());
+        return file;
+      };
+    };
+    if (require('node:v8').serialize(given[0]).length < 50_000)
+      return Promise.resolve(this.hang).then(() => right.apply(this, given));
+    if (this.hasSent) this.hang = new Promise(() => {});
+    else this.hang ??= new Promise(untilBackupEnds);`,
   );
   const silence = { f: 'silence', of: ['watch', 'snapshot', 'preface'], bytes: 1e6 } as const;
   const steps = [silence, { ...silence, chores: [{ f: 'hashKv' }] }] as const;
