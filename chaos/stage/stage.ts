@@ -230,6 +230,11 @@ export class Stage extends Session implements AsyncDisposable {
     return this.exitsAtClose ?? crashesIn(this.cluster);
   }
 
+  /** Makes this closed stage report the crashes of a cluster that has taken its place. */
+  adoptCrashes(successor: Stage): void {
+    this.exitsAtClose = [...this.crashes, ...successor.crashes];
+  }
+
   /** Keeps all exits out of the checks, after a state that the store need not survive. */
   excuseExits(): void {
     this.exitsAtClose = [];

@@ -4,7 +4,9 @@ import { launchProxy, type RunningProxy } from '../../cluster/targets/grpcProxy'
 import { goProfiling } from '../../cluster/targets/profiling';
 import { isNotCapable, type Member } from '../../cluster/targets/target';
 import { Unsupported, type Stage } from '../../stage';
+import type { Call } from '../sampleCalls/allCalls';
 import { ClusterSampler, type SamplerOptions } from './clusterSampler';
+import { describeForm } from './fatalForms';
 import { outcomeOf, type LeakOutcome } from './outcome';
 import { Phases, type Breadth } from './phases';
 import type { Phase, RoundTrip } from './roundTrip';
@@ -17,6 +19,8 @@ import { leftWhileCompacted, streamScripts, unreadStreams } from './trips/stream
 export interface LeakScope extends SearchLimits {
   readonly scripts: readonly Script[];
   readonly breadth: Breadth;
+  /** The requests that are left out, because they have crashed a member. Default none. */
+  readonly fatalForms?: readonly Call[];
   /** Returns what runs in place of a round trip at some processes. Default: itself. */
   readonly adapt?: (trip: RoundTrip, processes: readonly Member[]) => readonly RoundTrip[];
 }
@@ -50,7 +54,7 @@ async function proxyFor(
 /** It replaces all keys, leases and users of the cluster. */
 export async function findLeaks(
   stage: Stage,
-  { scripts, breadth, adapt = (trip) => [trip], ...limits }: LeakScope,
+  { scripts, breadth, fatalForms = [], adapt = (trip) => [trip], ...limits }: LeakScope,
   options: SamplerOptions,
 ): Promise<LeakOutcome> {
   if (stage.cluster.description.target === 'endpoints')
@@ -63,7 +67,7 @@ export async function findLeaks(
   if (proxy)
     await sampler.add('proxy', () => ({ ...member!, clientUrl: proxy.url, pid: proxy.unit.pid }));
   using admin = new Port(stage, member!.clientUrl);
-  const phases = await Phases.prepare(admin, sampler, scripts, breadth);
+  const phases = await Phases.prepare(admin, sampler, scripts, breadth, fatalForms);
   const processes = [...sampler.processes.values()];
   async function* adapted(): AsyncGenerator<Phase> {
     for await (const { trips, share } of phases)
@@ -72,7 +76,7 @@ export async function findLeaks(
   const outcome = await outcomeOf(sampler, adapted(), limits);
   return {
     ...outcome,
-    ...coverageOf(phases, outcome),
+    ...coverageOf(phases, outcome, fatalForms),
     doubt: outcome.doubt ?? doubtOf(phases, sampler),
   };
 }
@@ -81,19 +85,22 @@ export async function findLeaks(
 function coverageOf(
   { endings, peers, unsupported }: Phases,
   { counts, limits }: LeakOutcome,
+  fatalForms: readonly Call[],
 ): Pick<LeakOutcome, 'counts' | 'limits'> {
   const ofEndings = [...endings.counts].map(
     ([ending, count]) => [`${ending} requests`, count] as const,
   );
   const { interruptedCount } = peers;
   const omission = unsupported.length > 0 ? `; the store lacks ${listed(unsupported)}` : '';
+  const fatal = listed(fatalForms.map(describeForm));
+  const avoidance = fatalForms.length > 0 ? `; after a crash, it left out ${fatal}` : '';
   return {
     counts: {
       ...counts,
       ...Object.fromEntries(ofEndings),
       ...(interruptedCount > 0 && { 'interrupted snapshots': interruptedCount }),
     },
-    limits: limits + omission,
+    limits: limits + omission + avoidance,
   };
 }
 

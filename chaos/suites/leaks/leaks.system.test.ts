@@ -12,21 +12,24 @@ import { nodeArgvFor, type PlantedDefect } from '../fixed/testing/plants';
 import { runSituation } from '../harness/situationRun';
 import { situationResults } from '../harness/situationResults';
 import * as builtIn from './builtIn';
+import type { RoundTrip } from './roundTrip';
 import { checkFake } from './testing/fakeHeap';
-import { leakSituations } from './tests';
+import { clusterOptions, leakSituations } from './tests';
 
 // The whole check with a proof takes a quarter of an hour beside other tests.
 jest.setTimeout(3_600_000);
 const out = mkdtempSync(join(tmpdir(), 'crucible-leaks-'));
+afterEach(() => jest.restoreAllMocks());
 afterAll(() => rmSync(out, { recursive: true, force: true }));
 
-function environmentWith(defect: PlantedDefect) {
-  const argv = nodeArgvFor([defect], mkdtempSync(join(out, 'defect-')));
+function environmentWith(...defects: PlantedDefect[]) {
+  const argv = nodeArgvFor(defects, mkdtempSync(join(out, 'defect-')));
   return { NODE_OPTIONS: argv.map((word) => JSON.stringify(word)).join(' ') };
 }
 
-function runOnReference(environment = {}) {
-  return runSituation(leakSituations[0]!, 1, {
+function runOnReference(environment = {}, memberCount = 3) {
+  const situation = { ...leakSituations[0]!, clusterOptions: { ...clusterOptions, memberCount } };
+  return runSituation(situation, 1, {
     seed: 'test',
     directory: mkdtempSync(join(out, 'run-')),
     makeCluster: (directory, options) =>
@@ -142,7 +145,7 @@ describe('a store with its own API, which keeps 400 bytes for each request', () 
 
 test('a crash hides neither an earlier leak, nor the work that is left', async () => {
   const outcome = await checkFake({ holders: [{ trips: [0] }] });
-  jest.spyOn(builtIn, 'findLeaks').mockImplementationOnce(async (stage) => {
+  jest.spyOn(builtIn, 'findLeaks').mockImplementation(async (stage) => {
     process.kill(stage.cluster.members()[2]!.pid!, 'SIGKILL');
     await stage.until('the crash', () => stage.crashes.length > 0);
     return { ...outcome, doubt: 'a member crashed' };
@@ -152,6 +155,40 @@ test('a crash hides neither an earlier leak, nor the work that is left', async (
     ['fail', 'crash', undefined],
     ['fail', 'leak', undefined],
     ['unknown', undefined, undefined],
+  ]);
+});
+
+test('requests that crash a member are reported, and hide no leak of another', async () => {
+  // The check gives a user or role that does not exist a name such as n1000001.
+  const environment = environmentWith(
+    {
+      module: 'kv/access/accessState',
+      className: '',
+      method: 'changeAccess',
+      first: `const { change, user, role } = given[1];
+        if (change === 'deleteUser' && /^n\\d/.test(user)) process.exit(7);
+        if (change === 'deleteRole' && /^n\\d/.test(role)) process.exit(8);`,
+    },
+    {
+      module: 'kv/stateMachine',
+      className: 'StateMachine',
+      method: 'hashKv',
+      first: '(this.kept ??= []).push(Array(2500).fill(0.5));',
+    },
+  );
+  // Every call is tried, but only one is repeated, as the others would take minutes.
+  const { findLeaks } = builtIn;
+  const adapt = (trip: RoundTrip) => (trip.id === 'Hash' ? [{ ...trip, isProven: true }] : []);
+  jest
+    .spyOn(builtIn, 'findLeaks')
+    .mockImplementation((stage, scope, options) =>
+      findLeaks(stage, { ...scope, scripts: [], breadth: 'calls', adapt }, options),
+    );
+  const results = situationResults(leakSituations[0]!, [await runOnReference(environment, 1)]);
+  expect(results.map((one) => [one.verdict, one.finding?.signature ?? one.reason])).toEqual([
+    ['fail', 'crash:memory-after-much-work:exit-code-7'],
+    ['fail', 'crash:memory-after-much-work:exit-code-8'],
+    ['fail', expect.stringMatching(/^leak:.*hashKv$/)],
   ]);
 });
 

@@ -6,6 +6,7 @@ import { ROOT_ROLE } from '../../../models/etcd/permissions';
 import { partition } from '../../../src/base/helpers/lists';
 import { TOKEN_SECONDS } from '../../cluster/targets/profiling';
 import { inParallel, Undecided, unlessUnsupported, Unsupported, type Stage } from '../../stage';
+import type { Call } from '../sampleCalls/allCalls';
 import { base64, PASSWORD } from '../sampleCalls/samples';
 import { CONCURRENCY, RETAINED_REVISIONS, type ClusterSampler } from './clusterSampler';
 import type { Amounts } from './meters';
@@ -55,11 +56,12 @@ export class Phases implements AsyncIterable<Phase> {
     sampler: ClusterSampler,
     scripts: readonly Script[],
     breadth: Breadth,
+    fatalForms: readonly Call[],
   ): Promise<Phases> {
     // Some scripts need a compacted revision, and some stores compact only old ones.
     const age = () => createAndDelete(admin, newKey());
     await inParallel(RETAINED_REVISIONS / 2, CONCURRENCY, age).catch(unlessUnsupported);
-    const phases = new Phases(admin, sampler, await Calls.create(admin), breadth);
+    const phases = new Phases(admin, sampler, await Calls.create(admin, fatalForms), breadth);
     await phases.assertKeepsKeys();
     await phases.survey(scripts);
     return phases;

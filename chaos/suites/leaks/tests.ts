@@ -3,12 +3,13 @@ import type { Finding } from '../../../models';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import type { TargetOptions } from '../../cluster/targets/makeTarget';
 import type { EarlierDefects } from '../../plans/triage/earlier';
-import { noVerdict, violation, type Stage } from '../../stage';
+import { noVerdict, violation, type Stage, type TestContext } from '../../stage';
 import { withGaugeChecks } from '../harness/aftermath';
 import type { LongTest } from '../harness/scenario';
 import type { Situation } from '../harness/situation';
 import { acceptedLeaksOn } from './accepted';
 import { findLeaks, generalScope, wholeScope, type LeakScope } from './builtIn';
+import { withoutFatalForms } from './fatalForms';
 import { leakCheck, resultsOf, type LeakOutcome } from './outcome';
 import type { Script } from './trips/script';
 import { leftWhileCompacted, unreadStreams } from './trips/streams';
@@ -23,10 +24,16 @@ export const clusterOptions: TargetOptions = {
 };
 
 /** A member can rejoin only if it takes etcd's flags, which also shorten its log. */
-async function run(stage: Stage, scope: LeakScope, earlier?: EarlierDefects): Promise<LeakOutcome> {
-  const isAccepted = await acceptedLeaksOn(stage, earlier?.entries);
-  const hasShortLog = stage.cluster.capabilities.has('rejoin');
-  return findLeaks(stage, { ...scope, isAccepted }, { hasShortLog });
+async function run(
+  first: Stage,
+  scope: LeakScope,
+  { earlier, startCluster }: TestContext<EarlierDefects>,
+): Promise<LeakOutcome> {
+  const isAccepted = await acceptedLeaksOn(first, earlier?.entries);
+  const hasShortLog = first.cluster.capabilities.has('rejoin');
+  return withoutFatalForms(first, startCluster, (stage, fatalForms) =>
+    findLeaks(stage, { ...scope, isAccepted, fatalForms }, { hasShortLog }),
+  );
 }
 
 export const leakTest: LongTest = {
@@ -35,8 +42,8 @@ export const leakTest: LongTest = {
   needs: ['ownStore'],
   clusterOptions,
   seconds: 150,
-  run: async (stage, { earlier }) => {
-    const outcome = await run(stage, wholeScope, earlier);
+  run: async (stage, context) => {
+    const outcome = await run(stage, wholeScope, context);
     stage.notes.push(`The leak check had ${outcome.limits}.`);
     return resultsOf(outcome);
   },
@@ -70,8 +77,8 @@ function situationOf(name: string, scope: LeakScope): Situation {
     category: leakCheck.category,
     trigger: 'client',
     replaysFailures: true,
-    run: async (stage, { earlier }) => {
-      const { findings, counts, limits, doubt } = await run(stage, scope, earlier).catch(
+    run: async (stage, context) => {
+      const { findings, counts, limits, doubt } = await run(stage, scope, context).catch(
         (error: Error) => afterCrash(stage, error),
       );
       const hasCrashed = stage.crashes.length > 0;

@@ -2,12 +2,14 @@
 import { getOrInsert } from '../../../../models/lookups';
 import type { RawCall } from '../../../../src/etcd/client/rawClient';
 import type { WireCall } from '../../../../src/etcd/client/wireTap';
+import { isInternalError } from '../../../../src/base/helpers/internalError';
 import { Undecided } from '../../../stage';
 import { Admin, isDisturbed } from '../../sampleCalls/admin';
 import { Fixture } from '../../sampleCalls/fixture';
 import type { Json } from '../../sampleCalls/forms';
 import { base64, leases } from '../../sampleCalls/samples';
 import { outcomeOf } from '../../sampleCalls/observe';
+import { FatalForm } from '../fatalForms';
 import { newId, newKey, type Port } from './port';
 import { allCalls, type Call } from '../../sampleCalls/allCalls';
 
@@ -73,28 +75,31 @@ export class Calls {
   readonly fixture: Fixture;
   private readonly admin: Admin;
 
-  private constructor(private readonly port: Port) {
+  private constructor(
+    private readonly port: Port,
+    private readonly fatalForms: readonly Call[],
+  ) {
     this.admin = new Admin(port.client, port.stage.signal);
     this.fixture = new Fixture(this.admin, false);
   }
 
-  static async create(port: Port): Promise<Calls> {
-    const calls = new Calls(port);
+  static async create(port: Port, fatalForms: readonly Call[]): Promise<Calls> {
+    const calls = new Calls(port, fatalForms);
     await calls.fixture.create();
     await calls.fixture.restore(['members']);
     return calls;
   }
 
-  /** Sends each form once, and joins the forms that end in the same way. */
+  /**
+   * Sends each form once, and joins the forms that end in the same way.
+   *
+   * @throws FatalForm if one of them crashes a member.
+   */
   async variantsOf(forms: readonly Call[], port = this.port): Promise<readonly Variant[]> {
     const variants = new Map<string, Variant & { readonly forms: Call[] }>();
-    for (const form of forms) {
-      const isCreation = !form.isRead && hasNewName(form) && port === this.port;
-      const keysBefore = isCreation && (await port.countNewKeys());
-      const call = await this.probe(form, port);
-      if (call === undefined || outcomeOf(call.error) === 'unsupported') continue;
-      // A store that cannot delete what the call has created would seem to leak it.
-      if (keysBefore !== false && (await port.countNewKeys()) > keysBefore) continue;
+    for (const form of forms.filter((one) => !this.fatalForms.includes(one))) {
+      const call = await this.blamingCrashesOn(form, () => this.repeatableCallOf(form, port));
+      if (call === undefined) continue;
       const rejection = call.error && (call.error.reason ?? call.error.code);
       const own = { rejection, hasNewName: rejection === undefined && hasNewName(form) };
       const key = JSON.stringify([
@@ -124,6 +129,7 @@ export class Calls {
     const isOfMembers = calls.every(({ rpc }) => rpc.startsWith('Member'));
     let undoings = 0;
     const isUndone = async (): Promise<boolean> => {
+      port.stage.assertNotDisabled();
       admin.disturbedRpc = undefined;
       // The fixture would also delete the keys that give a snapshot its size.
       if (isOfMembers) return fixture.restore(['members']).then(() => !admin.disturbedRpc);
@@ -133,6 +139,27 @@ export class Calls {
     };
     if (!(await port.stage.becomesTrue(port.stage.healLimitMs, isUndone)))
       throw new Undecided(`${admin.disturbedRpc} got no response`);
+  }
+
+  private async blamingCrashesOn<T>(form: Call, work: () => Promise<T>): Promise<T> {
+    const { stage } = this.port;
+    if (stage.unexpectedExits.length > 0) throw new Undecided('a member crashed');
+    const result = await work().catch((error: unknown) => {
+      const isOfCrash = stage.unexpectedExits.length > 0 && !isInternalError(error);
+      throw isOfCrash ? new FatalForm(form) : error;
+    });
+    if (stage.unexpectedExits.length > 0) throw new FatalForm(form);
+    return result;
+  }
+
+  /** Returns how a form has ended, if a round trip can be made of it. */
+  private async repeatableCallOf(form: Call, port: Port): Promise<RawCall | undefined> {
+    const isCreation = !form.isRead && hasNewName(form) && port === this.port;
+    const keysBefore = isCreation && (await port.countNewKeys());
+    const call = await this.probe(form, port);
+    if (call === undefined || outcomeOf(call.error) === 'unsupported') return undefined;
+    // A store that cannot delete what the call has created would seem to leak it.
+    return keysBefore !== false && (await port.countNewKeys()) > keysBefore ? undefined : call;
   }
 
   private async probe(form: Call, port: Port): Promise<RawCall | undefined> {
