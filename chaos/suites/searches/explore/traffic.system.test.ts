@@ -62,8 +62,13 @@ sampled(3, it.concurrent).each<[RegExp, Plan['steps'], PlantedDefect]>([
   ],
   [
     /^blocked:writes$/,
-    [{ f: 'silence', of: ['snapshot'] }],
-    ofBackend('snapshotFile', `this.propose = () => { ${NEVER} };`),
+    [{ f: 'silence', of: ['snapshot'], bytes: 1e6 }],
+    // Small writes hang after the large values that precede the silence.
+    ofBackend(
+      'propose',
+      `if (require('node:v8').serialize(given[0]).length >= 50_000) this.isFull = true;
+      else if (this.isFull) ${NEVER}`,
+    ),
   ],
   [
     /^no-response:txn$/,
