@@ -6,9 +6,13 @@ source "$(dirname "$0")/common.sh"
 command -v strace >/dev/null || give_up 'strace is missing'
 database=$PWD/disk1/data/member/snap/db
 
-# The value makes the database grow, and etcd commits it to bbolt within 100 ms.
+# put_and_commit PREFIX: writes 40 keys in one transaction, which etcd commits within 100 ms.
+# They fill all free pages, so afterwards only pages of the previous commit are free.
 put_and_commit() {
-  head -c 10000 /dev/zero | tr '\0' x | ctl 1 put "$1" >/dev/null || give_up 'a put failed'
+  local value
+  value=$(head -c 500 /dev/zero | tr '\0' x)
+  { echo && printf "put %s $value\n" "$1"{1..40} && echo && echo; } | ctl 1 txn >/dev/null ||
+    give_up 'a transaction failed'
   sleep 1
 }
 
@@ -20,26 +24,21 @@ restart_until_first_sync() {
   grep -q 'killed by SIGKILL' 1.log || give_up "strace killed nothing: $(tail -n 1 1.log)"
 }
 
-# bbolt picks among its free pages at random, so one attempt may overwrite a harmless one.
-for attempt in {1..10}; do
-  rm -rf disk1
-  start_etcd 1
-  await_servers 1
-  put_and_commit a
-  head -c "$((2 * $(getconf PAGESIZE)))" "$database" >meta-pages
-  # A kill before the last sync of this commit leaves the same file, with its meta page unsynced.
-  put_and_commit b
-  kill_servers 1
+start_etcd 1
+await_servers 1
+put_and_commit a
+head -c "$((2 * $(getconf PAGESIZE)))" "$database" >meta-pages
+# A kill before the last sync of this commit leaves the same file, with its meta page unsynced.
+put_and_commit b
+kill_servers 1
 
-  [ "${1:-}" = --control ] || restart_until_first_sync
-  dd if=meta-pages of="$database" conv=notrunc status=none
+[ "${1:-}" = --control ] || restart_until_first_sync
+dd if=meta-pages of="$database" conv=notrunc status=none
 
-  start_etcd 1
-  if ! serves 1 2>/dev/null; then
-    grep -m 1 '^panic' 1.log || give_up "m1 neither serves nor panics: $(tail -n 1 1.log)"
-    echo "attempt $attempt: m1 does not start"
-    exit 1
-  fi
-  echo "attempt $attempt: m1 starts, and has the keys" $(ctl 1 get a c --keys-only)
-  kill_servers 1
-done
+start_etcd 1
+if ! serves 1 2>/dev/null; then
+  grep -m 1 '^panic' 1.log || give_up "m1 neither serves nor panics: $(tail -n 1 1.log)"
+  echo 'm1 does not start'
+  exit 1
+fi
+echo "m1 starts, and has $(ctl 1 get a c --keys-only | grep -c .) of 80 keys"
