@@ -15,8 +15,8 @@ export interface HttpOptions {
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly responseBytesMax?: number;
-  /** Gets the body so far, for a response that may never end. */
-  readonly onText?: (text: string, status: number) => void;
+  /** Gets each further piece of the body, for a response that may never end. */
+  readonly onChunk?: (chunk: string, status: number) => void;
   /** Keeps connections open. Default: each request has its own. */
   readonly agent?: Agent;
   readonly signal?: AbortSignal;
@@ -57,7 +57,7 @@ export function sendHttp(url: URL, options: HttpOptions): Promise<HttpResponse> 
       response.setEncoding('utf8');
       response.on('data', (chunk: string) => {
         text += chunk;
-        options.onText?.(text, status);
+        options.onChunk?.(chunk, status);
         if (text.length > responseBytesMax) request.destroy(new Error('the response is too large'));
       });
       response.on('end', () => resolve({ status, text, date: response.headers.date }));

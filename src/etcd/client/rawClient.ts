@@ -164,24 +164,29 @@ export class RawClient implements Disposable {
     let onResponse!: () => void;
     const hasText = new Promise<void>((resolve) => (onResponse = resolve));
     const isUnary = rpc.methodKind === 'unary';
-    let readLength = 0;
-    // Each chunk comes with all the text so far, which for a snapshot has megabytes.
-    const readUpTo = (text: string, length: number): void => {
-      const unread = text.slice(readLength, length);
-      readLength = Math.max(readLength, length);
-      for (const one of isUnary ? [unread] : unread.split('\n')) if (one) readInto(call, rpc, one);
+    let text = '';
+    let unread = '';
+    const read = (whole: string): void => {
+      for (const one of isUnary ? [whole] : whole.split('\n')) if (one) readInto(call, rpc, one);
     };
-    const onText = (text: string, status: number): void => {
+    // A search in the text so far would copy it for each chunk, which takes minutes for a snapshot.
+    const onChunk = (chunk: string, status: number): void => {
       onResponse();
+      text += chunk;
       call.http = { status, text };
-      if (!isUnary) readUpTo(text, text.lastIndexOf('\n') + 1);
+      const end = isUnary ? 0 : chunk.lastIndexOf('\n') + 1;
+      if (end > 0) {
+        read(unread + chunk.slice(0, end));
+        unread = '';
+      }
+      unread += chunk.slice(end);
     };
     const isSecure = urlAt('/', url, tls).protocol === 'https:';
     const agent = (this.agent ??= new (isSecure ? SecureAgent : Agent)({ keepAlive: true }));
-    const options = { tls, agent, timeoutMs, headers, body, onText, signal: stop.signal };
+    const options = { tls, agent, timeoutMs, headers, body, onChunk, signal: stop.signal };
     const path = gatewayPath(rpc.name) ?? `${rpc.parent.name}/${rpc.name}`.toLowerCase();
     const ended = sendHttp(urlAt(`/v3/${path}`, url, tls), options).then(
-      ({ text }) => readUpTo(text, text.length),
+      () => read(unread),
       (error: Error) => {
         const code = error instanceof HttpTimeout ? Status.DEADLINE_EXCEEDED : Status.UNAVAILABLE;
         if (!stop.signal.aborted) call.error = failure(code, error.message, true);
