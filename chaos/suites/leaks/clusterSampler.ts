@@ -224,6 +224,12 @@ export class ClusterSampler implements Sampler, Disposable {
     await inParallel(count, CONCURRENCY, () => stage.retried(() => client.deleteRange({ key })));
   }
 
+  /** Shrinks the files of the measured members. A failure only makes their snapshots slower. */
+  async defragment(): Promise<void> {
+    for (const { name } of this.processes.values())
+      await this.client?.defragment({ endpoint: this.stage.names.indexOf(name) });
+  }
+
   async compact(): Promise<void> {
     const { stage, client } = this;
     if (client === undefined) return;

@@ -79,8 +79,11 @@ export class Phases implements AsyncIterable<Phase> {
     await this.assertKeepsKeys();
     if (!isAll) return;
     const snapshots = slow.filter((variant) => rpcOf(variant) === 'Snapshot');
+    const canShrink = slow.some((one) => rpcOf(one) === 'Defragment' && !one.rejection);
     let large: readonly Variant[] | undefined;
     const addBallast = async (port: Port): Promise<readonly Variant[]> => {
+      // A snapshot would otherwise have all the free pages that the earlier phases have left.
+      if (canShrink) await sampler.defragment();
       await writeBallast(port);
       await sampler.fillLog();
       return [...(await largeVariantsOf(quick, port)), ...snapshots];
