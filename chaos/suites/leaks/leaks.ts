@@ -44,14 +44,22 @@ function identifiersOf(sighting: Sighting): readonly string[] {
   return (names.length > 0 ? names : [sighting.trip.id]).map((name) => signatureOf(name, sighting));
 }
 
+/** A goroutine or a connection that is stuck keeps objects from the sites of milder leaks too. */
+function keepsNoMoreKinds({ amounts }: Sighting, other: Sighting): boolean {
+  return ['goroutines', 'files'].every((kind) => !(kind in amounts) || kind in other.amounts);
+}
+
 function joined(all: readonly Sighting[]): readonly (readonly Sighting[])[] {
   let groups: (readonly Sighting[])[] = [];
   for (const sighting of all) {
     const own = identifiersOf(sighting);
-    const [alike, others] = partition(groups, (group) =>
-      group.flatMap(identifiersOf).some((identifier) => own.includes(identifier)),
-    );
-    groups = [...others, [...alike.flat(), sighting]];
+    const possible = groups
+      .filter((group) => group.flatMap(identifiersOf).some((one) => own.includes(one)))
+      .filter(([first]) => keepsNoMoreKinds(sighting, first!));
+    // A short sighting may have missed the goroutines of its leak, but it must not join two leaks.
+    const equal = possible.filter(([first]) => keepsNoMoreKinds(first!, sighting));
+    const alike = equal.length > 0 ? equal : possible.slice(0, 1);
+    groups = [...groups.filter((group) => !alike.includes(group)), [...alike.flat(), sighting]];
   }
   const placeOf = (sighting: Sighting): number => all.indexOf(sighting);
   return groups
