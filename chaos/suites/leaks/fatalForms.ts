@@ -33,8 +33,10 @@ export async function withoutFatalForms<Result>(
     } catch (error) {
       if (!(error instanceof FatalForm) || fatalForms.length >= FATAL_FORMS_MAX) throw error;
       fatalForms.push(error.form);
-      stage.note(error.message);
-      stage.options.onNotice?.(`${error.message}, so a new cluster is checked without it`);
+      // The report has the trace of the first stage only, and must say what was left out.
+      const notice = `${error.message}, so a new cluster is checked without it`;
+      first.note(notice);
+      first.options.onNotice?.(notice);
       await stage.close();
     } finally {
       if (stage !== first) first.adoptCrashes(stage);

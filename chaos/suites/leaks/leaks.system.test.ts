@@ -190,6 +190,8 @@ test('requests that crash a member are reported, and hide no leak of another', a
     ['fail', 'crash:memory-after-much-work:exit-code-8'],
     ['fail', expect.stringMatching(/^leak:.*hashKv$/)],
   ]);
+  for (const rpc of ['UserDelete', 'RoleDelete'])
+    expect(JSON.stringify(results)).toMatch(new RegExp(`after ${rpc}.{0,80} checked without it`));
 });
 
 if (findOnPath('etcd')) {
