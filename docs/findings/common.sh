@@ -77,8 +77,8 @@ mount_ext4() {
 
 # A copy of the mounted image has every block that ext4 sent to the device, and no cached one.
 cut_power() {
-  cp --sparse=always disk.img after.img && umount "$mounted" &&
-    mount -o loop after.img "$mounted" || give_up 'the copy of the image was not mounted'
+  cp --sparse=always disk.img after.img && umount "$mounted" && mv after.img disk.img &&
+    mount -o loop disk.img "$mounted" || give_up 'the copy of the image was not mounted'
 }
 
 clean_up() {

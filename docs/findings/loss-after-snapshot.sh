@@ -16,29 +16,38 @@ has_installed_snapshot() {
   return 1
 }
 
-count_keys() { ctl "$1" get key --prefix --keys-only | grep -c key; }
+count_keys() { ctl "$1" get "$prefix" --prefix --keys-only | grep -c key; }
+
+# m3 misses 60 writes. After a restart, the others have no log from before their last snapshot.
+leave_m3_behind() {
+  kill_servers 3
+  sync -f disk3
+  await_servers 1
+  for i in {1..60}; do ctl 1 put "$prefix$i" value >/dev/null || give_up 'a put failed'; done
+  kill_servers 1 2
+  start_members 1 2
+  await_servers 1 2
+}
 
 mount_ext4 disk3
 start_members 1 2 3
 await_servers 1 2 3
 
-# m3 misses 60 writes. After a restart, the others have no log from before their last snapshot.
-kill_servers 3
-sync -f disk3
-await_servers 1
-for i in {1..60}; do ctl 1 put "key$i" value >/dev/null || give_up 'a put failed'; done
-kill_servers 1 2
-start_members 1 2
-await_servers 1 2
+# The rename survives if ext4 happens to commit its journal in time, so one attempt proves no fix.
+for attempt in {1..5}; do
+  prefix=key$attempt/
+  leave_m3_behind
+  : >3.log
+  start_members 3
+  has_installed_snapshot || give_up 'm3 got no snapshot'
+  kill_servers 3
+  [ "${1:-}" != --control ] || sync disk3/data/member/snap
+  cut_power
 
-start_members 3
-has_installed_snapshot || give_up 'm3 got no snapshot'
-kill_servers 3
-[ "${1:-}" != --control ] || sync disk3/data/member/snap
-cut_power
-
-start_members 3
-await_servers 3
-for n in 1 2 3; do echo "a linearizable read at m$n returns $(count_keys "$n") of 60 keys"; done
-echo "alarms: [$(ctl 3 alarm list)]"
-[ "$(count_keys 3)" = 60 ] || exit 1
+  start_members 3
+  await_servers 3
+  echo "after power failure $attempt:"
+  for n in 1 2 3; do echo "a linearizable read at m$n returns $(count_keys "$n") of 60 keys"; done
+  echo "alarms: [$(ctl 3 alarm list)]"
+  [ "$(count_keys 3)" = 60 ] || exit 1
+done
