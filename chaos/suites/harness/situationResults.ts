@@ -93,9 +93,12 @@ interface Occurrence extends ProvenFinding {
   readonly run: SituationRun;
 }
 
-/** The sections of a basic test share its signature, and only their titles tell them apart. */
-function defectOf({ signature, traits = [], breaks, title }: Finding): string {
-  return [signature, ...traits, ...(breaks ? [title] : [])].join(' ');
+/**
+ * The sections of a basic test share its signature, and only their titles tell them apart. Two
+ * leaks may share one too, if one of them also keeps goroutines or files.
+ */
+function defectOf({ signature, traits = [], breaks, title, size = {} }: Finding): string {
+  return [signature, ...traits, ...Object.keys(size).sort(), ...(breaks ? [title] : [])].join(' ');
 }
 
 function confirmationOf(finding: Finding, runs: readonly SituationRun[]): ConfirmationState {

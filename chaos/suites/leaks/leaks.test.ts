@@ -1,7 +1,11 @@
 /** Tests which sightings are joined into one leak. */
+import { violation } from '../../stage';
+import { situationResults } from '../harness/situationResults';
+import { findingOfLeak } from './findings';
 import { leaksOf } from './leaks';
 import type { Amounts, Quantity } from './meters';
 import type { Sighting } from './sightings';
+import { leakSituations } from './tests';
 
 function sighting(id: string, amounts: Amounts, ...sites: [Quantity, string][]): Sighting {
   return {
@@ -50,4 +54,19 @@ describe.each(['compacted-watch', 'unlisted'])('beside a leak of bytes in %s', (
 test('a sighting that was too short to show the goroutines of a leak belongs to it', () => {
   const stuck = sighting('stuck', withGoroutine, loop, watcher);
   expect(idsOf(stuck, sighting('rare', { bytes: 90 }, watcher))).toEqual([['stuck', 'rare']]);
+});
+
+test('open files get their own result, even with the signature of a milder leak', () => {
+  const sizes = [{ bytes: 470 }, { bytes: 470, files: 1 }];
+  const sightings = sizes.map((size, i) => sighting(`call${i}`, size, watcher));
+  const run = {
+    judgement: violation('growth', 'no growth'),
+    failures: leaksOf(sightings).map(findingOfLeak),
+    crashes: [],
+    failedToStart: false,
+    isInterrupted: false,
+    seconds: 1,
+  };
+  const results = situationResults(leakSituations[0]!, [run]);
+  expect(results.map(({ finding }) => finding!.size)).toEqual(sizes);
 });

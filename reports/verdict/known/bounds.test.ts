@@ -45,6 +45,12 @@ describe('an accepted leak of 430 bytes', () => {
     expect(verdictOf(known, finding)).toBe(verdict);
   });
 
+  it('hides no open files that have its signature', () => {
+    const withFiles = { ...leak(430), size: { bytes: 430, files: 1 } };
+    expect(verdictOf(known, leak(430), withFiles)).toBe('fail');
+    expect(verdictOf(accept(known, leak(430), withFiles), leak(430), withFiles)).toBe('ok');
+  });
+
   it('says how it has grown, and can be accepted again', () => {
     expect(decided(known, leak(49_000)).notes.join()).toContain('grown from 430 to 49000');
     expect(verdictOf(accept(known, leak(49_000)), leak(49_000))).toBe('ok');
