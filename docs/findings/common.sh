@@ -19,6 +19,13 @@ is_listening() { (: <"/dev/tcp/127.0.0.1/$((base_port + $1))") 2>/dev/null; }
 # ctl N ARGUMENT...: runs etcdctl on server N.
 ctl() { etcdctl --endpoints "$(client_address "$1")" "${@:2}"; }
 
+# count_keys N PREFIX: prints how many keys server N has. A failed read must not count as a loss.
+count_keys() {
+  local keys
+  keys=$(ctl "$1" get "$2" --prefix) || give_up "a read at server $1 failed"
+  grep -c "^$2" <<<"$keys" || true
+}
+
 # start N COMMAND...: starts server N, whose output goes to N.log.
 start() {
   # The scripts write and crash, so they must never reach a server that they did not start.
@@ -89,4 +96,6 @@ clean_up() {
 
 mounted=
 scratch=$(mktemp -d) && cd "$scratch" || give_up 'no temporary directory'
+# Bash would otherwise go on if etcdctl handles a Ctrl-C by itself.
+trap 'exit 130' INT
 trap clean_up EXIT

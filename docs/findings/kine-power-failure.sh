@@ -25,6 +25,6 @@ kill_servers 1
 cut_power
 
 start_kine
-count=$(ctl 1 get /objects/ --prefix | grep -c '^/objects/')
+count=$(count_keys 1 /objects/) || exit
 echo "kine has $count of 20 acknowledged keys"
 [ "$count" = 20 ] || exit 1

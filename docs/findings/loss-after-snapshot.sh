@@ -16,8 +16,6 @@ has_installed_snapshot() {
   return 1
 }
 
-count_keys() { ctl "$1" get "$prefix" --prefix --keys-only | grep -c key; }
-
 # m3 misses 60 writes. After a restart, the others have no log from before their last snapshot.
 leave_m3_behind() {
   kill_servers 3
@@ -47,7 +45,10 @@ for attempt in {1..5}; do
   start_members 3
   await_servers 3
   echo "after power failure $attempt:"
-  for n in 1 2 3; do echo "a linearizable read at m$n returns $(count_keys "$n") of 60 keys"; done
+  for n in 1 2 3; do
+    counts[n]=$(count_keys "$n" "$prefix") || exit
+    echo "a linearizable read at m$n returns ${counts[n]} of 60 keys"
+  done
   echo "alarms: [$(ctl 3 alarm list)]"
-  [ "$(count_keys 3)" = 60 ] || exit 1
+  [ "${counts[3]}" = 60 ] || exit 1
 done
