@@ -18,7 +18,7 @@ export const leakIssues: readonly UpstreamIssue[] = [
     title: 'A follower keeps memory for each lease that was ever granted',
     checks: leaksOf('LeaseGrant', 'leased-key', 'expired-lease'),
     allocations: /^lease\./,
-    size: { bytes: 90 },
+    size: { bytes: 170 },
     trigger: 'client',
     isSentByKubernetes: true,
     fixedIn: ['3.4.6'],

@@ -1,13 +1,14 @@
 /** Describes a leak: its size, where it is allocated, and which requests cause it. */
 import { findingKinds, findingOf } from '../../../models';
 import { groupDigits } from '../../../reports';
+import { largestOf } from '../../../reports/verdict/known/bounds';
 import { groupBy, sum } from '../../../src/base/helpers/lists';
 import { capitalized, listed, plural } from '../../../src/base/helpers/words';
 import type { ProvenFinding } from '../../stage';
 import { signatureOf, type Leak } from './leaks';
 import type { Amounts, Quantity, Role } from './meters';
 import { isReached } from './roundTrip';
-import { identifying, type Allocation, type Sighting } from './sightings';
+import { identifying, isLargerThan, type Allocation, type Sighting } from './sightings';
 
 export interface LeakFinding extends ProvenFinding {
   readonly lines: readonly string[];
@@ -47,7 +48,13 @@ export function amountText(quantity: Quantity, amount: number): string {
   return `${own < 1_000 ? own : groupDigits(own)} ${plural(own, ...units[quantity])}`;
 }
 
-export function titleOf({ trip, roles, amounts }: Sighting): string {
+export function titleOf(sighting: Sighting): string {
+  const { roles } = sighting;
+  const subject = capitalized(listed(roles.map((role) => roleNames[role])));
+  return `${subject} ${roles.length > 1 ? 'keep' : 'keeps'} ${rateOf(sighting)}`;
+}
+
+function rateOf({ trip, amounts }: Sighting): string {
   const { bytes = 0, anonymous = 0 } = amounts;
   // A small object in the heap may own a large allocation outside it.
   const isMinor = (one: Quantity): boolean => one === 'bytes' && anonymous > 2 * bytes;
@@ -55,8 +62,7 @@ export function titleOf({ trip, roles, amounts }: Sighting): string {
     (one) => one in amounts && !isMinor(one),
   );
   const amount = quantity === undefined ? 'memory' : amountText(quantity, amounts[quantity]!);
-  const subject = capitalized(listed(roles.map((role) => roleNames[role])));
-  return `${subject} ${roles.length > 1 ? 'keep' : 'keeps'} ${amount} for each ${trip.what}`;
+  return `${amount} for each ${trip.what}`;
 }
 
 export function findingOfLeak({ sightings, requestSignatures, isWidespread }: Leak): LeakFinding {
@@ -78,11 +84,13 @@ export function findingOfLeak({ sightings, requestSignatures, isWidespread }: Le
   const total = groupDigits(sum(first.rounds.map(({ count }) => count)));
   const growth = [`still growing after ${total} repetitions`, first.trip.way ?? []].flat();
   const requests = [...new Set(shown.map(({ trip }) => trip.what))];
+  const worst = sightings.findLast((one, i) => i > 0 && isLargerThan(one, sightings.slice(0, i)));
+  const more = worst === undefined || worst === first ? [] : [`it also keeps ${rateOf(worst)}`];
   const finding = findingOf(findingKinds.leak, {
     title: titleOf(first),
-    observed: [...(head ? [placeOf(head)] : []), growth.join(', ')].join('; '),
+    observed: [...(head ? [placeOf(head)] : []), growth.join(', '), ...more].join('; '),
     signature,
-    size: Object.fromEntries(entriesOf(first.amounts).map(([one, size]) => [one, rounded(size)])),
+    size: sizeOf(sightings),
     leak: {
       allocations: allocations.map(({ name }) => name),
       mainAllocations: largest(allocations, MAIN_SHARE).map(({ name }) => name),
@@ -98,6 +106,12 @@ export function findingOfLeak({ sightings, requestSignatures, isWidespread }: Le
     ...first.rounds.slice(-ROUNDS_SHOWN).map(describeRound),
   ];
   return { finding, lines, tripIds: [...new Set(sightings.map(({ trip }) => trip.id))] };
+}
+
+/** The worst round trip sets the size, or an entry for a mild one would accept it too. */
+function sizeOf(sightings: readonly Sighting[]): Amounts {
+  const most = largestOf(sightings.map(({ amounts }) => amounts)) ?? {};
+  return Object.fromEntries(entriesOf(most).map(([quantity, size]) => [quantity, rounded(size)]));
 }
 
 /** Returns the allocations that have at least this share of the first one. */

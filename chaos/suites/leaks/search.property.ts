@@ -2,7 +2,9 @@
 import fc from 'fast-check';
 
 import { listedDefectOf } from '../../../reports/defects/listedDefects';
+import { doubledIn, excessOver } from '../../../reports/verdict/known/bounds';
 import { resultsOf, type LeakOutcome } from './outcome';
+import type { Sighting } from './sightings';
 import { checkFake, TRIP_COUNT } from './testing/fakeHeap';
 
 const trip = fc.nat(TRIP_COUNT - 1);
@@ -55,6 +57,40 @@ test('a leak in every request is one finding, and hides no other', async () => {
   expect(findings.flatMap(({ finding }) => finding.leak!.allocations)).toEqual(['keep', 'other']);
   expect(findings[0]!.lines).toContain('other requests have this leak too');
   expect(counts['repetitions']).toBeLessThan(300_000);
+});
+
+describe.each([
+  ['one request', [0]],
+  ['every request', allTrips],
+])('beside a small leak in %s', (_, trips) => {
+  const small = { trips };
+  const large = { trips: [100], sites: { keep: 8_000 } };
+  const entry = { size: { bytes: 160, objects: 2 } };
+  const fitsEntry = ({ amounts, allocations }: Sighting) =>
+    allocations.length > 0 && doubledIn(amounts, entry.size) === undefined;
+  const excessesOf = ({ findings }: LeakOutcome) =>
+    findings.flatMap(({ finding }) => excessOver(entry, finding.signature, finding) ?? []);
+
+  test.each([
+    ['that it has proven', undefined],
+    ['that is accepted', fitsEntry],
+  ])('a far larger one at a site %s exceeds the entry of the small one', async (_, isAccepted) => {
+    const outcome = await checkFake({ holders: [small, large], isAccepted });
+    expect(excessesOf(outcome)).toEqual([expect.stringMatching(/bytes .* from 160 to 8\d00$/)]);
+    expect(outcome.findings[0]!.finding.observed).toMatch(/8,\d00 bytes for each call 100/);
+  });
+
+  test('a leak outside the heap in another request exceeds that entry', async () => {
+    const outcome = await checkFake({ holders: [small, { trips: [100], nativeBytes: 32_768 }] });
+    expect(excessesOf(outcome)).toHaveLength(1);
+  });
+
+  test('a cache that fills at the same site does not exceed it', async () => {
+    const cache = { ...large, held: (count: number) => Math.min(count, 3_000) };
+    const outcome = await checkFake({ holders: [small, cache] });
+    expect(outcome.findings).toHaveLength(1);
+    expect(excessesOf(outcome)).toEqual([]);
+  });
 });
 
 test('a leak that is too small to show in one round trip is found if many have it', async () => {

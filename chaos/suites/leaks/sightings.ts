@@ -70,7 +70,20 @@ export function sightingsOf(
   });
 }
 
-/** Returns the proven sightings that explain this one; none if it may have another cause too. */
+/** Whether a sighting keeps clearly more of some quantity than any of the others does. */
+export function isLargerThan({ amounts }: Sighting, others: readonly Sighting[]): boolean {
+  return (Object.keys(amounts) as Quantity[]).some((quantity) => {
+    const sizes = others.flatMap((other) => other.amounts[quantity] ?? []);
+    // A few large objects may have been too few to count in the others.
+    if (sizes.length === 0) return quantity !== 'objects';
+    return amounts[quantity]! > SIZE_TOLERANCE * Math.max(...sizes);
+  });
+}
+
+/**
+ * Returns the proven sightings that explain this one; none if it may have another cause too. A
+ * larger one needs its own proof, since it raises the size that known.yaml must accept.
+ */
 export function explaining(one: Sighting, proven: readonly Sighting[]): readonly Sighting[] {
   const own = identifying(one.allocations);
   const has = ({ allocations }: Sighting, name: string): boolean =>
@@ -79,11 +92,8 @@ export function explaining(one: Sighting, proven: readonly Sighting[]): readonly
     (other) => isAtProxy(other) === isAtProxy(one) && own.some(({ name }) => has(other, name)),
   );
   const hasSites = own.every(({ name }) => alike.some((other) => has(other, name)));
-  const hasQuantities = Object.keys(one.amounts).every(
-    (quantity) => quantity === 'objects' || alike.some(({ amounts }) => quantity in amounts),
-  );
   const factor = SIZE_TOLERANCE * Math.max(...alike.map(bytesPerNamedByte));
-  return hasSites && hasQuantities && bytesPerNamedByte(one) <= factor ? alike : [];
+  return hasSites && !isLargerThan(one, alike) && bytesPerNamedByte(one) <= factor ? alike : [];
 }
 
 /** Like `sightingsOf`, if proven leaks explain all that has grown in the last of these rounds. */

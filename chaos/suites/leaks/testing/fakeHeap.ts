@@ -5,6 +5,7 @@ import { Random } from '../../../time/random';
 import type { Reading, Role } from '../meters';
 import { outcomeOf, type LeakOutcome } from '../outcome';
 import type { RoundTrip, Sampler } from '../roundTrip';
+import type { SearchLimits } from '../search';
 import type { Site } from '../sites';
 
 export const TRIP_COUNT = 120;
@@ -32,6 +33,7 @@ export interface FakeStore {
   readonly expires?: boolean;
   readonly keepsWrites?: boolean;
   readonly failsAt?: number;
+  readonly isAccepted?: SearchLimits['isAccepted'];
 }
 
 export async function checkFake(store: FakeStore): Promise<LeakOutcome & { notices: string[] }> {
@@ -64,7 +66,8 @@ export async function checkFake(store: FakeStore): Promise<LeakOutcome & { notic
     };
     return { id: store.ids?.[i] ?? `call${i}`, what: `call ${i}`, count: 300, repeat };
   });
-  return { ...(await outcomeOf(sampler, trips, { proofsMax: 6 })), notices };
+  const limits = { proofsMax: 6, isAccepted: store.isAccepted };
+  return { ...(await outcomeOf(sampler, trips, limits)), notices };
 }
 
 function readingOf(
@@ -81,7 +84,8 @@ function readingOf(
     nativeBytes += count * (holder.nativeBytes ?? 0);
     for (const [name, size] of Object.entries(holder.sites ?? { keep: 160 })) {
       bytes += count * size;
-      const amount = Math.floor((count * size) / PERIOD_BYTES) * PERIOD_BYTES;
+      const sampled = Math.floor((count * size) / PERIOD_BYTES) * PERIOD_BYTES;
+      const amount = sampled + (sites.get(name)?.amount ?? 0);
       sites.set(name, { name, frames: name, isOwn: true, amount, variance: amount * PERIOD_BYTES });
     }
   }
