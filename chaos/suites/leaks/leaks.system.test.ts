@@ -194,6 +194,21 @@ test('requests that crash a member are reported, and hide no leak of another', a
     expect(JSON.stringify(results)).toMatch(new RegExp(`after ${rpc}.{0,80} checked without it`));
 });
 
+test('streams are stalled in a phase of their own, before any call is abandoned', async () => {
+  const ids: string[] = [];
+  const { findLeaks } = builtIn;
+  const adapt = ({ id }: RoundTrip) => (ids.push(id), []);
+  jest
+    .spyOn(builtIn, 'findLeaks')
+    .mockImplementation((stage, scope, options) =>
+      findLeaks(stage, { ...scope, breadth: 'calls', adapt }, options),
+    );
+  await runOnReference({}, 1);
+  expect(ids.slice(0, 2)).toEqual(['stalled-Watch', 'stalled-Observe']);
+  expect(ids.slice(2)).toContain('abandoned-Observe');
+  expect(ids.slice(2)).not.toContain('stalled-Observe');
+});
+
 if (findOnPath('etcd')) {
   test("etcd's goroutines are counted, and named by where they wait", async () => {
     const handlers = { onResponse: () => undefined, onEnd: () => undefined };

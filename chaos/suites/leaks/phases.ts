@@ -70,10 +70,12 @@ export class Phases implements AsyncIterable<Phase> {
   async *[Symbol.asyncIterator](): AsyncGenerator<Phase> {
     const { stage, sampler, admin, endings, peers } = this;
     const [slow, quick] = partition(this.variants, isSlow);
+    const [early, later] = partition(this.scripts, ({ comesFirst }) => comesFirst === true);
+    yield* this.onOwnConnections(early);
     using plain = Ways.of(stage, sampler, this.hasGateway);
     const isAll = this.breadth === 'all';
     const [ofProxy, ofMembers] = partition(plain.all, ({ role }) => role === 'proxy');
-    yield { trips: this.tripsOf(quick, ofMembers), share: isAll ? shares.plain : 1 };
+    yield { trips: this.tripsOf(quick, ofMembers, later), share: isAll ? shares.plain : 1 };
     // A leak of the proxy would otherwise make the members repeat their round trips too.
     yield { trips: this.tripsOf(quick, ofProxy), share: shares.proxy };
     await this.assertKeepsKeys();
@@ -113,6 +115,12 @@ export class Phases implements AsyncIterable<Phase> {
     return this.admin.stage;
   }
 
+  /** Their streams end with this phase, so that they queue no events of the next one. */
+  private *onOwnConnections(scripts: readonly Script[]): Generator<Phase> {
+    using ways = Ways.of(this.stage, this.sampler, false);
+    yield { trips: tripsOf(scripts, ways.all), share: 0 };
+  }
+
   /** A store that does nothing keeps nothing, which must not pass. */
   private async assertKeepsKeys(): Promise<void> {
     const { admin } = this;
@@ -146,7 +154,11 @@ export class Phases implements AsyncIterable<Phase> {
     return [...completed, ...unfinishedOf(variants).map((variant) => endings.abandoned(variant))];
   }
 
-  private tripsOf(variants: readonly Variant[], ways: readonly Way[]): readonly RoundTrip[] {
+  private tripsOf(
+    variants: readonly Variant[],
+    ways: readonly Way[],
+    scripts = this.scripts,
+  ): readonly RoundTrip[] {
     const { stage, sampler, endings } = this;
     // A leak on a common path should be named after the plainest request.
     const ofCalls = this.scriptsOf(variants).toSorted((a, b) => b.count - a.count);
@@ -157,7 +169,7 @@ export class Phases implements AsyncIterable<Phase> {
     const inOutages = (hasOutages ? (['timed out', 'cut off'] as const) : []).flatMap((ending) =>
       new Outages(ending, stage, sampler, endings).tripsOf(unfinishedOf(variants), ways),
     );
-    return [...tripsOf([...ofCalls, ...this.scripts], ways), ...inOutages];
+    return [...tripsOf([...ofCalls, ...scripts], ways), ...inOutages];
   }
 
   /** Returns whether authentication is on, and root can log in. */
@@ -232,6 +244,6 @@ function unfinishedOf(variants: readonly Variant[]): readonly Variant[] {
 async function isRoundTrip(script: Script, admin: Port): Promise<boolean> {
   using port = admin.reconnected();
   const keysBefore = await port.countNewKeys();
-  await script.repeat(port, 2);
-  return (await port.countNewKeys()) <= keysBefore;
+  const reached = await script.repeat(port, 2);
+  return reached !== 0 && (await port.countNewKeys()) <= keysBefore;
 }

@@ -99,23 +99,30 @@ async function sendEvents(port: Port, count: number): Promise<void> {
 
 /** Overwrites a key whose events go to a stream that nobody reads. Their queue needs a limit. */
 function stalled(rpc: string, key: string, request: Json): Script {
-  const repeat = async (port: Port, count: number): Promise<void> => {
+  const silence = `one ${rpc} stream got no event, so its queue was not checked`;
+  const hasEvent = ({ messages }: RawStream): boolean => messages.length > 1;
+  const repeat = async (port: Port, count: number): Promise<number> => {
     const put = (value: string) => port.ask('Put', { key, value });
-    await port.lastingStream(`stalled ${rpc}`, rpc, async (stream) => {
+    const unread = await port.lastingStream(`stalled ${rpc}`, rpc, async (stream) => {
       await put(key);
       stream.send(JSON.stringify(request));
       const hasResponded = (): boolean => stream.hasEnded || stream.messages.length > 0;
       await port.stage.becomesTrue(RESPONSE_LIMIT_MS, hasResponded);
       if (stream.messages.length === 0) throw new Unsupported(`${rpc} is not served`);
+      // A stream that gets no events has no queue, and must not pass for one with a limit.
+      await put(key);
+      const isLive = await port.stage.becomesTrue(RESPONSE_LIMIT_MS, () => hasEvent(stream));
+      if (!isLive) port.stage.options.onNotice?.(silence);
       stream.pause();
       // These values fill the buffers of the connection.
       await inParallel(CONCURRENCY, CONCURRENCY, () => put(LARGE_VALUE));
     });
     await inParallel(count, CONCURRENCY, () => put(key));
+    return hasEvent(unread) ? count : 0;
   };
   const what = `event that the client of its ${rpc} stream does not read`;
   // It runs alone, because the undoing of another round trip would delete its key.
-  const alone = { ...counts.rare, proofCount: PROOF_COUNT };
+  const alone = { ...counts.rare, proofCount: PROOF_COUNT, comesFirst: true };
   return { id: `stalled-${rpc}`, what, canTake: isOfGrpc, takesOneWay: true, ...alone, repeat };
 }
 
