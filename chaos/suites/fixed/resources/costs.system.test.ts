@@ -7,9 +7,12 @@ it('one-key-of-many detects a member that scans all keys to read a single one', 
     module: 'kv/stateMachine',
     className: 'StateMachine',
     method: 'startRange',
-    first: "if (given[0].rangeEnd === '') this.range({ ...given[0], key: 'k', rangeEnd: 'l' });",
+    first: `const { key, rangeEnd, revision } = given[0];
+      const isPlainRead = key.startsWith('k') && rangeEnd === '' && !revision;
+      if (isPlainRead) this.range({ ...given[0], key: 'k', rangeEnd: 'l' });`,
   };
   const actual = expect.stringMatching(/^get: .* times the CPU time/) as string;
-  const situation = costSituation({ ...keyGrowth, few: 10, many: 6_000, batchSize: 4 });
+  // A read of a cold member can cost as much as a scan of 1,500 keys, and the limit is five reads.
+  const situation = costSituation({ ...keyGrowth, few: 10, many: 30_000, batchSize: 4 });
   expect(await runWithDefect(defect, situation)).toMatchObject({ verdict: 'fail', actual });
 }, 300_000);
