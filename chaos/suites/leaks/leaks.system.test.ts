@@ -194,7 +194,7 @@ test('requests that crash a member are reported, and hide no leak of another', a
     expect(JSON.stringify(results)).toMatch(new RegExp(`after ${rpc}.{0,80} checked without it`));
 });
 
-test('streams are stalled in a phase of their own, before any call is abandoned', async () => {
+test('streams are stalled after plainer writes, and before any call is abandoned', async () => {
   const ids: string[] = [];
   const { findLeaks } = builtIn;
   const adapt = ({ id }: RoundTrip) => (ids.push(id), []);
@@ -204,9 +204,13 @@ test('streams are stalled in a phase of their own, before any call is abandoned'
       findLeaks(stage, { ...scope, breadth: 'calls', adapt }, options),
     );
   await runOnReference({}, 1);
-  expect(ids.slice(0, 2)).toEqual(['stalled-Watch', 'stalled-Observe']);
-  expect(ids.slice(2)).toContain('abandoned-Observe');
-  expect(ids.slice(2)).not.toContain('stalled-Observe');
+  expect([...new Set(ids)].slice(0, 4)).toEqual([
+    'Put',
+    'event',
+    'stalled-Watch',
+    'stalled-Observe',
+  ]);
+  expect(ids.indexOf('abandoned-Observe')).toBeGreaterThan(ids.lastIndexOf('stalled-Observe'));
 });
 
 if (findOnPath('etcd')) {

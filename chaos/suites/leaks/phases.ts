@@ -71,7 +71,7 @@ export class Phases implements AsyncIterable<Phase> {
     const { stage, sampler, admin, endings, peers } = this;
     const [slow, quick] = partition(this.variants, isSlow);
     const [early, later] = partition(this.scripts, ({ comesFirst }) => comesFirst === true);
-    yield* this.onOwnConnections(early);
+    yield* this.firstPhase(quick, early);
     using plain = Ways.of(stage, sampler, this.hasGateway);
     const isAll = this.breadth === 'all';
     const [ofProxy, ofMembers] = partition(plain.all, ({ role }) => role === 'proxy');
@@ -115,10 +115,17 @@ export class Phases implements AsyncIterable<Phase> {
     return this.admin.stage;
   }
 
-  /** Their streams end with this phase, so that they queue no events of the next one. */
-  private *onOwnConnections(scripts: readonly Script[]): Generator<Phase> {
+  /** The streams of these scripts end with the phase, so they queue no events of the next. */
+  private *firstPhase(variants: readonly Variant[], scripts: readonly Script[]): Generator<Phase> {
+    if (scripts.length === 0) return;
     using ways = Ways.of(this.stage, this.sampler, false);
-    yield { trips: tripsOf(scripts, ways.all), share: 0 };
+    const ofMembers = ways.all.filter(({ role }) => role !== 'proxy');
+    // These scripts write keys, and must not be blamed for a leak that every write has.
+    const writes = variants
+      .filter((one) => rpcOf(one) === 'Put' && one.hasNewName)
+      .map((one) => this.endings.completed(one));
+    const trips = [...tripsOf(writes, ofMembers.slice(0, 1)), ...tripsOf(scripts, ofMembers)];
+    yield { trips, share: 0 };
   }
 
   /** A store that does nothing keeps nothing, which must not pass. */

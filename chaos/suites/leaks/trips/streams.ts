@@ -173,6 +173,8 @@ export const streamScripts: readonly Script[] = [
     what: 'key whose creation and deletion are sent to a watch',
     ...counts.rare,
     canTake: isOfGrpc,
+    // A leak of every event must not be blamed on the stalled streams.
+    comesFirst: true,
     repeat: sendEvents,
   },
   {
