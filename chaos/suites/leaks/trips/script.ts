@@ -9,7 +9,7 @@ export interface Script extends Omit<RoundTrip, 'repeat' | 'way' | 'reachedShare
   readonly canTake?: (way: Way) => boolean;
   /** Set if it takes only the first way that it can, because its cost is the same at any other. */
   readonly takesOneWay?: boolean;
-  /** Set if it runs before any call is abandoned, which may stop a store's events for good. */
+  /** Set if it runs first, since a store may permanently stop its events after abandoned calls. */
   readonly comesFirst?: boolean;
   /**
    * May return how many repetitions have ended as `what` says. Default: all of them.
