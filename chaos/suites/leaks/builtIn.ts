@@ -91,7 +91,7 @@ function coverageOf(
     ([ending, count]) => [`${ending} requests`, count] as const,
   );
   const { interruptedCount } = peers;
-  const omission = unsupported.length > 0 ? `; the store lacks ${listed(unsupported)}` : '';
+  const omission = unsupported.size > 0 ? `; the store lacks ${listed([...unsupported])}` : '';
   const fatal = listed(fatalForms.map(describeForm));
   const avoidance = fatalForms.length > 0 ? `; after a crash, it left out ${fatal}` : '';
   return {
@@ -104,8 +104,10 @@ function coverageOf(
   };
 }
 
-function doubtOf({ endings }: Phases, { proxyFailure }: ClusterSampler): string | undefined {
+function doubtOf({ endings, silent }: Phases, sampler: ClusterSampler): string | undefined {
   const unanswered = [...endings.calls.unanswered];
-  if (unanswered.length === 0) return proxyFailure;
-  return `some requests of ${listed(unanswered)} got no response, so they were not checked`;
+  if (unanswered.length > 0)
+    return `some requests of ${listed(unanswered)} got no response, so they were not checked`;
+  if (sampler.proxyFailure !== undefined || silent.size === 0) return sampler.proxyFailure;
+  return `a stream got no event in ${listed([...silent])}, so its queue was not checked`;
 }

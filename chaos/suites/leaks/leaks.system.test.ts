@@ -15,6 +15,7 @@ import * as builtIn from './builtIn';
 import type { RoundTrip } from './roundTrip';
 import { checkFake } from './testing/fakeHeap';
 import { clusterOptions, leakSituations } from './tests';
+import type { Script } from './trips/script';
 
 // The whole check with a proof takes a quarter of an hour beside other tests.
 jest.setTimeout(3_600_000);
@@ -35,6 +36,15 @@ function runOnReference(environment = {}, memberCount = 3) {
     makeCluster: (directory, options) =>
       makeTarget({ kind: 'reference', runtime: 'process', environment }, directory, options),
   });
+}
+
+function narrowTo(changes: Partial<builtIn.LeakScope>): void {
+  const { findLeaks } = builtIn;
+  jest
+    .spyOn(builtIn, 'findLeaks')
+    .mockImplementation((stage, scope, options) =>
+      findLeaks(stage, { ...scope, ...changes }, options),
+    );
 }
 
 /** Checks reads on one member that runs this code for each of them. */
@@ -177,13 +187,8 @@ test('requests that crash a member are reported, and hide no leak of another', a
     },
   );
   // Every call is tried, but only one is repeated, as the others would take minutes.
-  const { findLeaks } = builtIn;
   const adapt = (trip: RoundTrip) => (trip.id === 'Hash' ? [{ ...trip, isProven: true }] : []);
-  jest
-    .spyOn(builtIn, 'findLeaks')
-    .mockImplementation((stage, scope, options) =>
-      findLeaks(stage, { ...scope, scripts: [], breadth: 'calls', adapt }, options),
-    );
+  narrowTo({ scripts: [], breadth: 'calls', adapt });
   const results = situationResults(leakSituations[0]!, [await runOnReference(environment, 1)]);
   expect(results.map((one) => [one.verdict, one.finding?.signature ?? one.reason])).toEqual([
     ['fail', 'crash:memory-after-much-work:exit-code-7'],
@@ -195,22 +200,30 @@ test('requests that crash a member are reported, and hide no leak of another', a
 });
 
 test('streams are stalled after plainer writes, and before any call is abandoned', async () => {
-  const ids: string[] = [];
-  const { findLeaks } = builtIn;
-  const adapt = ({ id }: RoundTrip) => (ids.push(id), []);
-  jest
-    .spyOn(builtIn, 'findLeaks')
-    .mockImplementation((stage, scope, options) =>
-      findLeaks(stage, { ...scope, breadth: 'calls', adapt }, options),
-    );
+  const trips: RoundTrip[] = [];
+  narrowTo({ adapt: (trip) => (trips.push(trip), []) });
   await runOnReference({}, 1);
-  expect([...new Set(ids)].slice(0, 4)).toEqual([
-    'Put',
-    'event',
-    'stalled-Watch',
-    'stalled-Observe',
-  ]);
-  expect(ids.indexOf('abandoned-Observe')).toBeGreaterThan(ids.lastIndexOf('stalled-Observe'));
+  const ids = trips.map(({ id }) => id);
+  expect(ids.slice(0, 4)).toEqual(['Put', 'event', 'stalled-Watch', 'stalled-Observe']);
+  const last = ids.lastIndexOf('stalled-Observe');
+  expect(trips[last]!.way).toBe('sent to a member with a login');
+  expect(ids.findIndex((id) => id.startsWith('abandoned-'))).toBeGreaterThan(last);
+});
+
+test.each([
+  ['is inconclusive if it gets no event', false, 'unknown'],
+  ['passes if it gets events', true, 'ok'],
+])('a stalled stream with a login %s', async (_, hasEvents, verdict) => {
+  const stalled = builtIn.generalScope.scripts.find(({ id }) => id === 'stalled-Observe')!;
+  const repeat: Script['repeat'] = (port, count) =>
+    port.entrance.user && !hasEvents ? Promise.resolve(0) : stalled.repeat(port, count);
+  narrowTo({
+    scripts: [{ ...stalled, repeat }],
+    adapt: (trip) => (trip.id === stalled.id ? [trip] : []),
+  });
+  const results = situationResults(leakSituations[0]!, [await runOnReference({}, 1)]);
+  expect(results.map((one) => one.verdict)).toEqual([verdict]);
+  expect(results[0]!.reason?.includes('no event in stalled-Observe') ?? false).toBe(!hasEvents);
 });
 
 if (findOnPath('etcd')) {

@@ -33,7 +33,9 @@ const OF_LOGIN = /^Auth(?:enticate|Disable)$/;
 
 export class Phases implements AsyncIterable<Phase> {
   /** What the store lacks, so that no round trip has it. */
-  readonly unsupported: string[] = [];
+  readonly unsupported = new Set<string>();
+  /** The scripts whose stream got no event at some time, so that its queue was not checked. */
+  readonly silent = new Set<string>();
   readonly endings: Endings;
   readonly peers: PeerTrips;
   private hasGateway = false;
@@ -70,12 +72,11 @@ export class Phases implements AsyncIterable<Phase> {
   async *[Symbol.asyncIterator](): AsyncGenerator<Phase> {
     const { stage, sampler, admin, endings, peers } = this;
     const [slow, quick] = partition(this.variants, isSlow);
-    const [early, later] = partition(this.scripts, ({ comesFirst }) => comesFirst === true);
-    yield* this.firstPhase(quick, early);
+    yield* this.firstPhases(quick);
     using plain = Ways.of(stage, sampler, this.hasGateway);
     const isAll = this.breadth === 'all';
     const [ofProxy, ofMembers] = partition(plain.all, ({ role }) => role === 'proxy');
-    yield { trips: this.tripsOf(quick, ofMembers, later), share: isAll ? shares.plain : 1 };
+    yield { trips: this.tripsOf(quick, ofMembers), share: isAll ? shares.plain : 1 };
     // A leak of the proxy would otherwise make the members repeat their round trips too.
     yield { trips: this.tripsOf(quick, ofProxy), share: shares.proxy };
     await this.assertKeepsKeys();
@@ -96,8 +97,7 @@ export class Phases implements AsyncIterable<Phase> {
       const { port } = ways.all[0]!;
       large = await port.use(() => addBallast(port));
       yield { trips: tripsOf(this.scriptsOf(large), ways.all), share: shares.largeWithLogin };
-      await this.calls.fixture.setAuth(false);
-      sampler.logIn(undefined);
+      await this.disableAuth();
     }
     large ??= await addBallast(admin);
     const others = slow.filter((one) => !snapshots.includes(one));
@@ -115,17 +115,30 @@ export class Phases implements AsyncIterable<Phase> {
     return this.admin.stage;
   }
 
-  /** The streams of these scripts end with the phase, so they queue no events of the next. */
-  private *firstPhase(variants: readonly Variant[], scripts: readonly Script[]): Generator<Phase> {
-    if (scripts.length === 0) return;
-    using ways = Ways.of(this.stage, this.sampler, false);
-    const ofMembers = ways.all.filter(({ role }) => role !== 'proxy');
+  /** Runs the scripts that come first at the members, at the proxy, and with a login. */
+  private async *firstPhases(variants: readonly Variant[]): AsyncGenerator<Phase> {
+    if (!this.scripts.some(({ comesFirst }) => comesFirst)) return;
     // These scripts write keys, and must not be blamed for a leak that every write has.
     const writes = variants
       .filter((one) => rpcOf(one) === 'Put' && one.hasNewName)
       .map((one) => this.endings.completed(one));
-    const trips = [...tripsOf(writes, ofMembers.slice(0, 1)), ...tripsOf(scripts, ofMembers)];
-    yield { trips, share: 0 };
+    yield* this.firstPhase(writes, ({ role }) => role !== 'proxy');
+    yield* this.firstPhase(writes, ({ role }) => role === 'proxy');
+    if (this.breadth !== 'all' || !(await this.enableAuth())) return;
+    yield* this.firstPhase(writes, () => true, ROOT_ROLE);
+    await this.disableAuth();
+  }
+
+  /** The streams of these scripts end with the phase, so they queue no events of the next. */
+  private *firstPhase(
+    writes: readonly Script[],
+    isTaken: (way: Way) => boolean,
+    user?: string,
+  ): Generator<Phase> {
+    using ways = Ways.of(this.stage, this.sampler, false, user);
+    const taken = ways.all.filter(isTaken);
+    const scripts = this.scripts.filter(({ comesFirst }) => comesFirst);
+    yield { trips: [...tripsOf(writes, taken.slice(0, 1)), ...tripsOf(scripts, taken)], share: 0 };
   }
 
   /** A store that does nothing keeps nothing, which must not pass. */
@@ -144,15 +157,24 @@ export class Phases implements AsyncIterable<Phase> {
       const invalid = await calls.variantsOf(formsOfKind('boundary'));
       this.variants = withRejected(this.variants, invalid);
       this.hasGateway = await hasGatewayAt(admin);
-      if (!this.hasGateway) unsupported.push('HTTP gateway');
+      if (!this.hasGateway) unsupported.add('HTTP gateway');
     }
-    for (const script of scripts) {
+    for (const script of scripts.map((one) => this.notingSilence(one))) {
       if (await isRoundTrip(script, admin).catch(unlessUnsupported))
         this.scripts = [...this.scripts, script];
-      else unsupported.push(script.id);
+      else unsupported.add(script.id);
     }
     if (this.scripts.length + this.variants.length === 0)
       throw new Unsupported('the store rejects these requests');
+  }
+
+  private notingSilence(script: Script): Script {
+    const repeat: Script['repeat'] = async (port, count) => {
+      const reached = await script.repeat(port, count);
+      if (reached === 0) this.silent.add(script.id);
+      return reached;
+    };
+    return { ...script, repeat };
   }
 
   private scriptsOf(variants: readonly Variant[]): readonly Script[] {
@@ -161,12 +183,9 @@ export class Phases implements AsyncIterable<Phase> {
     return [...completed, ...unfinishedOf(variants).map((variant) => endings.abandoned(variant))];
   }
 
-  private tripsOf(
-    variants: readonly Variant[],
-    ways: readonly Way[],
-    scripts = this.scripts,
-  ): readonly RoundTrip[] {
+  private tripsOf(variants: readonly Variant[], ways: readonly Way[]): readonly RoundTrip[] {
     const { stage, sampler, endings } = this;
+    const scripts = this.scripts.filter(({ comesFirst }) => !comesFirst);
     // A leak on a common path should be named after the plainest request.
     const ofCalls = this.scriptsOf(variants).toSorted((a, b) => b.count - a.count);
     const hasOutages =
@@ -184,13 +203,18 @@ export class Phases implements AsyncIterable<Phase> {
     const { admin, calls, sampler } = this;
     const enabling = await calls.fixture.setAuth(true);
     if (enabling?.error !== undefined) {
-      this.unsupported.push('logins');
+      this.unsupported.add('logins');
       return false;
     }
     using root = new Port(this.stage, admin.url, { user: ROOT_ROLE });
     await root.ensureLogin();
     sampler.logIn({ name: ROOT_ROLE, password: PASSWORD });
     return true;
+  }
+
+  private async disableAuth(): Promise<void> {
+    await this.calls.fixture.setAuth(false);
+    this.sampler.logIn(undefined);
   }
 
   private async *withLogins(
@@ -251,6 +275,6 @@ function unfinishedOf(variants: readonly Variant[]): readonly Variant[] {
 async function isRoundTrip(script: Script, admin: Port): Promise<boolean> {
   using port = admin.reconnected();
   const keysBefore = await port.countNewKeys();
-  const reached = await script.repeat(port, 2);
-  return reached !== 0 && (await port.countNewKeys()) <= keysBefore;
+  await script.repeat(port, 2);
+  return (await port.countNewKeys()) <= keysBefore;
 }

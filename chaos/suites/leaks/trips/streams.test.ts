@@ -3,8 +3,7 @@ import type { Port } from './port';
 import { streamScripts } from './streams';
 
 /** Returns a port whose store opens a stream, and then sends an event for each write or none. */
-function portWith(sendsEvents: boolean) {
-  const notices: string[] = [];
+function portWith(sendsEvents: boolean): Port {
   let isRead = false;
   const stream = {
     messages: [] as object[],
@@ -19,7 +18,6 @@ function portWith(sendsEvents: boolean) {
   };
   const port = {
     stage: {
-      options: { onNotice: (text: string) => notices.push(text) },
       becomesTrue: (_: number, isMet: () => boolean) => Promise.resolve(isMet()),
     },
     ask: () => Promise.resolve(isRead && sendsEvents && stream.messages.push({})),
@@ -28,21 +26,17 @@ function portWith(sendsEvents: boolean) {
       return stream;
     },
   };
-  return { port: port as unknown as Port, notices };
+  return port as unknown as Port;
 }
 
 describe.each(['Watch', 'Observe'])('a stalled %s stream', (rpc) => {
   const { repeat } = streamScripts.find(({ id }) => id === `stalled-${rpc}`)!;
 
   test('counts each write if it has had an event', async () => {
-    const { port, notices } = portWith(true);
-    expect(await repeat(port, 10)).toBe(10);
-    expect(notices).toEqual([]);
+    expect(await repeat(portWith(true), 10)).toBe(10);
   });
 
-  test('counts none if no event comes, and says so', async () => {
-    const { port, notices } = portWith(false);
-    expect(await repeat(port, 10)).toBe(0);
-    expect(notices).toEqual([expect.stringContaining(`${rpc} stream got no event`)]);
+  test('counts none if no event comes', async () => {
+    expect(await repeat(portWith(false), 10)).toBe(0);
   });
 });
