@@ -5,7 +5,7 @@
 #
 # If no image registry is reachable, .ci/dockerImages creates a base image from the installed Node
 # and passes it with --build-arg BASE_IMAGE=...
-ARG BASE_IMAGE=node:22-bookworm-slim
+ARG BASE_IMAGE=node:26-bookworm-slim
 
 FROM ${BASE_IMAGE} AS build
 WORKDIR /build

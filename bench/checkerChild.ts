@@ -11,7 +11,6 @@ import { checkLinearizable, etcdRegister, modelNamed } from '../models';
 import { createReader, encodeHistory, readHistory, type History } from '../src/history';
 import { hardHistory } from '../properties/checker/hardHistories';
 import { longHistory, longWorkloads } from '../properties/checker/longHistories';
-import { optimizeLater } from '../src/base/runtime/optimizeLater';
 import { cpuMs, printJson } from './measure';
 
 const MIB_IN_KIB = 1024;
@@ -92,8 +91,6 @@ function checkGenerated(model: keyof typeof longWorkloads, count: number): objec
   return { operations: count, verdict, cpuMs: Math.round(cpuMs(start)), peakMiB: peakMiB() };
 }
 
-// `crucible check` sets the same V8 flags.
-optimizeLater();
 const [command, ...args] = process.argv.slice(2) as [string, ...string[]];
 if (command === 'write') writeHistoryFile(args[1]!, Number(args[0]));
 else if (command === 'growth')

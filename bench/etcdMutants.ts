@@ -26,7 +26,6 @@ import type { Executor } from '../chaos/plans/execute/executor';
 import { ConcurrencyLimiter } from '../chaos/time/schedule/limiter';
 import { Random } from '../chaos/time/random';
 import { CASES_DEFAULT } from '../chaos/suites/searches/explore/explore';
-import { groupBy } from '../src/base/helpers/lists';
 import { GroupTests, type Trial } from './etcdMutants/groupTests';
 import { buildMutatedEtcd } from './etcdMutants/mutatedEtcd';
 import { printJson } from './measure';
@@ -175,7 +174,7 @@ async function measure(): Promise<void> {
       verdict: verdictOf(id),
       by: caught.get(id) ?? missed.get(id),
     });
-  const counts = [...groupBy(sample, verdictOf)].map(
+  const counts = [...Map.groupBy(sample, verdictOf)].map(
     ([verdict, ids]) => [verdict, ids.length] as const,
   );
   const places = {

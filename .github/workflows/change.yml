@@ -20,9 +20,9 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest]
-        node: ['20.19.0']
+        node: ['26.1.0']
         # This runner has no Docker, so its chaos tests run on processes.
-        include: [{ os: macos-latest, node: '22' }]
+        include: [{ os: macos-latest, node: '26' }]
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6

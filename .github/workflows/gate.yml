@@ -16,9 +16,9 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-go@v6
-        with: { go-version: '1.26.8', cache-dependency-path: docs/go/go.sum }
+        with: { go-version: '1.27.5', cache-dependency-path: docs/go/go.sum }
       # This sets the variables that make the tests fail if other projects' data is missing.
       - run: .ci/outsideEvidence "$RUNNER_TEMP/evidence" >> "$GITHUB_ENV"
       - run: .ci/run ${{ inputs.flags }}

@@ -1,6 +1,6 @@
-# Runs the tests that are too slow for every change: all cases of the gate, its tests on each
-# supported Node version, and all chaos scenarios on the reference store and etcd. The scenarios are
-# sharded, with one report.
+# Runs the tests that are too slow for every change: all cases of the gate, its tests on the
+# oldest and newest supported Node, and all chaos scenarios on the reference store and etcd. The
+# scenarios are sharded, with one report.
 name: nightly
 on:
   schedule:
@@ -24,14 +24,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The oldest version that package.json supports, the LTS releases, and the newest.
-        node: ['20.19.0', '22', '24', 'latest']
+        # The oldest version that package.json supports, and the newest.
+        node: ['26.1.0', 'latest']
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with: { node-version: '${{ matrix.node }}', cache: npm }
       - uses: actions/setup-go@v6
-        with: { go-version: '1.26.8', cache-dependency-path: docs/go/go.sum }
+        with: { go-version: '1.27.5', cache-dependency-path: docs/go/go.sum }
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
       - run: .ci/outsideEvidence "$RUNNER_TEMP/evidence" >> "$GITHUB_ENV"
       - run: npm ci && npm test && npm run test:slow
@@ -43,7 +43,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm audit --omit=dev
   core:
     runs-on: ubuntu-latest
@@ -51,7 +51,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm ci
       # A failure prints its seed and the shrunk case.
       - run: npm test -- linearizability.property clusters.property --testTimeout=6000000
@@ -67,7 +67,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       # The gate tests only a sample. This fails if any mutant survives, or a harmless change fails.
       - run: npm ci && node dist/src/cli/main.js mutants
   etcd-in-containers:
@@ -76,7 +76,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client
       - run: npm ci && npm run build && .ci/dockerImages
       # In that etcd, a progress notification can overtake events (etcd-io/etcd#15220). A watch that
@@ -91,7 +91,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-go@v6
         with: { go-version: stable }
       - run: .ci/buildEtcd /tmp/etcds 3.5.0 3.5.5 3.6.0 && UTL=1 .ci/buildEtcd /tmp/etcds 3.7.4
@@ -106,7 +106,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-go@v6
         with: { go-version: stable }
       - run: sudo ln -s "$(.ci/buildKine /tmp/kines 0.17.8)" /usr/local/bin/kine
@@ -131,7 +131,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-go@v6
         with: { go-version: stable }
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-client strace
@@ -143,7 +143,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     # The recipes use Debian's packages. A power failure needs root and loop devices.
-    container: { image: 'node:22-bookworm', options: --init --privileged --volume /dev:/dev }
+    container: { image: 'node:26-bookworm', options: --init --privileged --volume /dev:/dev }
     steps:
       - uses: actions/checkout@v6
       - run: >-
@@ -161,7 +161,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-go@v6
         with: { go-version: stable }
       - run: npm ci && .ci/liveClusters ${{ matrix.etcd }}
@@ -173,7 +173,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - uses: actions/setup-go@v6
         with: { go-version: stable }
       - uses: actions/cache@v5
@@ -202,7 +202,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: sudo apt-get update -q && sudo apt-get install -y -q etcd-server etcd-client libfaketime
       - run: npm ci && npm run build
       - if: matrix.runtime == 'container'
@@ -233,7 +233,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22, cache: npm }
+        with: { node-version: 26, cache: npm }
       - run: npm ci && npm run build
       - uses: actions/download-artifact@v7
         with: { pattern: chaos-*, path: shards }

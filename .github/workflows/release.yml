@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - name: Check that the tag matches package.json
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       - run: npm audit --omit=dev
@@ -49,8 +49,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        # Trusted publishing needs npm 11.5.1, which Node 22 lacks.
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm ci
       # Provenance requires package.json to name the repository that it was built from.
       - name: Publish

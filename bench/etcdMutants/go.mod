@@ -1,3 +1,3 @@
 module crucible.test/etcdmutants
 
-go 1.22
+go 1.27

@@ -23,7 +23,7 @@ spec:
           terminationGracePeriodSeconds: 90
           containers:
             - name: nightly
-              image: node:22
+              image: node:26
               workingDir: /job
               # The night must be the first process, because npx does not pass SIGTERM on to it.
               command:

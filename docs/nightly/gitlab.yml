@@ -1,7 +1,7 @@
 # Needs a pipeline schedule, and WEBHOOK and BACKUP_URL among the variables of the project.
 # The hosted runners of GitLab.com end a job after three hours, whatever its timeout.
 nightly:
-  image: node:22
+  image: node:26
   rules: [{ if: $CI_PIPELINE_SOURCE == "schedule" }]
   timeout: 3h
   variables:

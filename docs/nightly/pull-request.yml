@@ -18,7 +18,7 @@ jobs:
       - uses: actions/setup-go@v6
         with: { go-version-file: branch/go.mod, cache-dependency-path: 'branch/**/go.sum' }
       - uses: actions/setup-node@v6
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       # With -trimpath and equal flags, the two builds share their unchanged packages in Go's cache.
       - run: |
           for side in base branch; do

@@ -14,7 +14,7 @@ spec:
   terminationGracePeriodSeconds: 1
   containers:
     - name: files
-      image: node:22
+      image: node:26
       command: [sleep, '600']
       volumeMounts: [{ name: job, mountPath: /job }]
   volumes: [{ name: job, persistentVolumeClaim: { claimName: etcd-nightly } }]

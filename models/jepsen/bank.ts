@@ -3,7 +3,6 @@
  * account counts as 0. Without the `total` option, the most common total is the expected one.
  */
 
-import { groupBy } from '../../src/base/helpers/lists';
 import { formatValue, type Operation } from '../../src/history';
 import type { Partition } from '../checker/decider';
 import type { Conflict } from '../checker/conflict';
@@ -115,6 +114,6 @@ const TRANSFERS_SHOWN_MAX = 3;
 
 /** Returns the first read that shows the most common total. */
 function readWithCommonTotal(reads: readonly Read[]): Read {
-  const groups = [...groupBy(reads, ({ total }) => String(total)).values()];
+  const groups = [...Map.groupBy(reads, ({ total }) => String(total)).values()];
   return groups.reduce((largest, group) => (group.length > largest.length ? group : largest))[0]!;
 }

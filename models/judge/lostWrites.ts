@@ -6,7 +6,6 @@
  * read of its key shows it, or anything that can have replaced it.
  */
 
-import { groupBy } from '../../src/base/helpers/lists';
 import { listed } from '../../src/base/helpers/words';
 import type { History, Operation } from '../../src/history';
 import { findingKinds } from '../findingKinds';
@@ -54,12 +53,14 @@ export function findLostWrites(
   const { firstFinalProcess } = history.meta;
   if (typeof firstFinalProcess !== 'number') return undefined;
   const effective = history.operations.filter(({ outcome }) => outcome !== 'fail');
-  const losses = [...groupBy(effective, ({ key }) => key ?? '')].flatMap(([key, operations]) => {
-    const finalReads = operations.filter(({ f, outcome, process }) => {
-      return process >= firstFinalProcess && outcome === 'ok' && READ_NAME.test(f);
-    });
-    return finalReads.length > 0 && hasFailed(key) ? lossesOf(operations, finalReads, model) : [];
-  });
+  const losses = [...Map.groupBy(effective, ({ key }) => key ?? '')].flatMap(
+    ([key, operations]) => {
+      const finalReads = operations.filter(({ f, outcome, process }) => {
+        return process >= firstFinalProcess && outcome === 'ok' && READ_NAME.test(f);
+      });
+      return finalReads.length > 0 && hasFailed(key) ? lossesOf(operations, finalReads, model) : [];
+    },
+  );
   if (losses.length === 0) return undefined;
   losses.sort((a, b) => a.write.call - b.write.call);
   const acknowledged = effective.filter(isAcknowledgedWrite).length;
@@ -112,12 +113,12 @@ function elementLosses(
   finalReads: readonly Operation[],
 ): readonly Loss[] {
   const elementOf = ({ input }: Operation): RegisterValue => registerValue(input);
-  const changes = groupBy(
+  const changes = Map.groupBy(
     operations.filter(({ f }) => /^(?:add|remove)$/.test(f)),
     elementOf,
   );
   const wholeReads = finalReads.filter(({ f }) => f !== 'contains');
-  const lookups = groupBy(
+  const lookups = Map.groupBy(
     finalReads.filter(({ f }) => f === 'contains'),
     elementOf,
   );
@@ -196,7 +197,7 @@ function stringMisses(operations: readonly Operation[]): Misses {
 /** The elements of a set, or a counter that only counts up by 1. */
 function collectionMisses(operations: readonly Operation[]): Misses {
   const changes = operations.filter(({ f }) => !READ_NAME.test(f));
-  const byElement = groupBy(changes, ({ input }) => registerValue(input));
+  const byElement = Map.groupBy(changes, ({ input }) => registerValue(input));
   return (read) => {
     const { f, output } = read;
     if (f === 'read' && typeof output === 'number') {
@@ -225,7 +226,7 @@ function collectionMisses(operations: readonly Operation[]): Misses {
 function sessionMisses(operations: readonly Operation[], model: RegisteredModel): Misses {
   const normalize = normalizerOf(operations);
   const writes = operations.filter(({ f }) => !READ_NAME.test(f));
-  const byValue = groupBy(writes, (write) => normalize(valuesOf(write)[1]!));
+  const byValue = Map.groupBy(writes, (write) => normalize(valuesOf(write)[1]!));
   const soleSourceOf = (read: Operation): Operation | undefined => {
     const [source, another] = byValue.get(normalize(registerValue(read.output))) ?? [];
     return another !== undefined || verdictOn([read], model) === 'ok' ? undefined : source;

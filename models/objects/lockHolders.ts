@@ -5,7 +5,6 @@
  * release. If any client may release, consecutive acquires need some release between them.
  */
 
-import { groupBy } from '../../src/base/helpers/lists';
 import { NEVER, type Decider, type Partition } from '../checker/decider';
 import { deciderOf, failureOf, type Describe } from '../deciders';
 
@@ -26,7 +25,7 @@ function releasesIn({ operations }: Partition): readonly number[] {
 
 function holdsOf(part: Partition, ownerOf: Describe): Hold[] {
   const { operations, call, ret } = part;
-  const releases = groupBy(releasesIn(part), (i) => ownerOf(operations[i]!));
+  const releases = Map.groupBy(releasesIn(part), (i) => ownerOf(operations[i]!));
   const nextRelease = new Map<string, number>();
   return operations.flatMap((operation, by): readonly Hold[] => {
     if (operation.f !== 'acquire' || operation.outcome !== 'ok') return [];

@@ -6,7 +6,6 @@
  * of the old state go before it. If no order is found, there is no verdict.
  */
 
-import { groupBy } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import { NEVER, type Decider, type Partition } from '../checker/decider';
 import { countWhile } from '../../src/base/helpers/countWhile';
@@ -29,7 +28,7 @@ export const setPlacement: Decider = (part) => {
     return undefined;
   }
   const writes = [...part.operations.keys()].filter((i) => !isObserver(part.operations[i]!));
-  const byElement = groupBy(writes, (i) => registerValue(part.operations[i]!.input));
+  const byElement = Map.groupBy(writes, (i) => registerValue(part.operations[i]!.input));
   const order = new Placement(part, byElement).run();
   return order && { verdict: 'ok', method: METHOD, order: order.map((i) => part.operations[i]!) };
 };

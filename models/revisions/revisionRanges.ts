@@ -1,6 +1,5 @@
 /** For a revision that no response reports (a gap), finds the keys and writes that may fill it. */
 
-import { groupBy } from '../../src/base/helpers/lists';
 import { sameValue } from '../../src/history';
 import type { Candidates } from './revisionMatching';
 import type { FailedCas, GapRange } from './revisionTimelines';
@@ -21,7 +20,7 @@ export class OpenRangeIndex {
   private readonly byKey: ReadonlyMap<string, GapRange[]>;
 
   constructor(ranges: readonly GapRange[]) {
-    this.byKey = groupBy(ranges, ({ key }) => key);
+    this.byKey = Map.groupBy(ranges, ({ key }) => key);
     for (const list of this.byKey.values()) list.sort((a, b) => a.from - b.from);
   }
 

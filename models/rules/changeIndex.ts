@@ -5,7 +5,6 @@
  * requests and for an API server do not trust the same sources.
  */
 import { countWhile } from '../../src/base/helpers/countWhile';
-import { groupBy } from '../../src/base/helpers/lists';
 
 export interface IndexedChange {
   readonly key: string;
@@ -26,7 +25,7 @@ export class ChangeIndex<Change extends IndexedChange> {
 
   constructor(changes: Iterable<Change>) {
     this.all = [...changes].sort((a, b) => a.rev - b.rev);
-    this.byKey = groupBy(this.all, ({ key }) => key);
+    this.byKey = Map.groupBy(this.all, ({ key }) => key);
   }
 
   get keys(): readonly string[] {

@@ -13,7 +13,7 @@
  * A lock that can expire does not guarantee fencing by itself, so each is a separate rule.
  */
 
-import { groupBy, firstResult } from '../../src/base/helpers/lists';
+import { firstResult } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import { CLOCK_DRIFT } from '../etcd/lease';
 import {
@@ -95,7 +95,7 @@ function isAcquired({ f, outcome }: Operation): boolean {
 }
 
 function byKey(operations: readonly Operation[]): readonly (readonly Operation[])[] {
-  return [...groupBy(operations, ({ key = '' }) => key).values()];
+  return [...Map.groupBy(operations, ({ key = '' }) => key).values()];
 }
 
 /** Returns the interval in which each acquired lock was certainly held. */

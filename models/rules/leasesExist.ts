@@ -1,6 +1,5 @@
 /** Checks that no put is acknowledged with a lease that was revoked or never granted. */
 
-import { groupBy } from '../../src/base/helpers/lists';
 import type { Operation, PutInput, TxnInput, TxnOutput } from '../../src/history';
 import { branchOf } from '../etcd/etcdResponses';
 import { hasLease } from '../etcd/etcdStore';
@@ -32,7 +31,10 @@ export function checkLeasesExist(
   const known = new Set(changes.map(leaseIdOf));
   const granted = changes.filter(({ f, outcome }) => f === 'leaseGrant' && outcome !== 'fail');
   const revoked = changes.filter(({ f, outcome }) => f === 'leaseRevoke' && outcome === 'ok');
-  const [grantsOf, revocationsOf] = [groupBy(granted, leaseIdOf), groupBy(revoked, leaseIdOf)];
+  const [grantsOf, revocationsOf] = [
+    Map.groupBy(granted, leaseIdOf),
+    Map.groupBy(revoked, leaseIdOf),
+  ];
   const uses = operations.flatMap(leasesUsed).filter(({ id }) => hasAllGrants || known.has(id));
   return checkEach(rule, uses, 'no put had a lease', ({ put, id }) => {
     const grants = grantsOf.get(id) ?? [];

@@ -1,6 +1,5 @@
 /** Types and helpers for rules about etcd histories. A rule with nothing to check is `unknown`. */
 
-import { groupBy } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import {
   rankOf,
@@ -138,7 +137,7 @@ export function causeKeyOf(
 
 function oneOfEachCause(rule: Rule, found: Violations): readonly Violation[] {
   const all = [found].flat().filter((violation) => violation !== undefined);
-  const firsts = [...groupBy(all, (one) => causeKeyOf(rule, one)).values()].map((same) => {
+  const firsts = [...Map.groupBy(all, (one) => causeKeyOf(rule, one)).values()].map((same) => {
     const alike = same
       .slice(1)
       .flatMap(({ culprit }) => (culprit && 'id' in culprit ? culprit : []));

@@ -3,7 +3,7 @@
  * value, and in which order within each process. Real time only guides the searches.
  */
 
-import { addTo, groupBy } from '../../src/base/helpers/lists';
+import { addTo } from '../../src/base/helpers/lists';
 import type { Operation } from '../../src/history';
 import type { Budget } from '../checker/budget';
 import type { Partition } from '../checker/decider';
@@ -95,7 +95,7 @@ export function accessesOf(
 }
 
 export function sessionsOf(accesses: readonly Access[]): readonly (readonly Access[])[] {
-  return [...groupBy(accesses, ({ session }) => session).values()];
+  return [...Map.groupBy(accesses, ({ session }) => session).values()];
 }
 
 export function writesByValue(accesses: readonly Access[]): ReadonlyMap<number, readonly Access[]> {

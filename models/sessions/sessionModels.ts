@@ -3,7 +3,6 @@
  * process is a session. A failed operation is ignored, also a failed compare-and-set.
  */
 
-import { groupBy } from '../../src/base/helpers/lists';
 import { listed } from '../../src/base/helpers/words';
 import type { Operation } from '../../src/history';
 import { defineCheck, type Check } from '../check';
@@ -120,11 +119,13 @@ function nameOf(operation: Operation): string {
 const LISTED_MAX = 5;
 
 function explainOrder(involved: readonly Operation[]): string {
-  const sessions = [...groupBy(involved, ({ process }) => process)].map(([process, operations]) => {
-    const steps = operations.slice(-LISTED_MAX).map(describeOperation);
-    const omitted = operations.length > LISTED_MAX ? ['...'] : [];
-    return `process ${process} ran ${[...omitted, ...steps].join(' then ')}`;
-  });
+  const sessions = [...Map.groupBy(involved, ({ process }) => process)].map(
+    ([process, operations]) => {
+      const steps = operations.slice(-LISTED_MAX).map(describeOperation);
+      const omitted = operations.length > LISTED_MAX ? ['...'] : [];
+      return `process ${process} ran ${[...omitted, ...steps].join(' then ')}`;
+    },
+  );
   return `${listed(sessions, LISTED_MAX)}; no order of the writes allows that`;
 }
 

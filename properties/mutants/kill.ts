@@ -77,7 +77,7 @@ function resultOf(worker: Worker, firstSeed: number, options: KillOptions): Prom
       trial = message.trial;
       spentMs = 0;
     });
-    worker.once('error', (error) => settle(() => reject(error)));
+    worker.once('error', (error: Error) => settle(() => reject(error)));
     worker.once('exit', (code) => {
       settle(() => reject(new Error(`the worker exited with code ${code} and no result`)));
     });

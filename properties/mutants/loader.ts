@@ -52,7 +52,7 @@ export async function bundle(entry: string, patch: Patch | undefined): Promise<s
     bundle: true,
     platform: 'node',
     format: 'cjs',
-    target: 'node20',
+    target: 'node26',
     write: false,
     logLevel: 'silent',
     plugins: [

@@ -28,21 +28,6 @@ it('a pure test fails if it starts a process or a server, even if it catches the
   }
 });
 
-it('a test file does not pay for the async storages of earlier files', () => {
-  const rootDir = mkdtempSync(join(tmpdir(), 'crucible-storages-'));
-  // Before Node 24, each enabled storage adds a symbol to every promise.
-  const code = `it('counts', () => {
-    process.stdout.write(Object.getOwnPropertySymbols(Promise.resolve()).length + ' ');
-  });`;
-  for (const name of 'abc') writeFileSync(join(rootDir, `${name}.test.js`), code);
-  const testEnvironment = join(__dirname, 'environment.mjs');
-  const config = JSON.stringify({ rootDir, testEnvironment, transform: {}, cache: false });
-  const argv = [require.resolve('jest/bin/jest'), '--runInBand', '--config', config];
-  const { stdout } = spawnSync(process.execPath, argv, { encoding: 'utf8' });
-  rmSync(rootDir, { recursive: true });
-  expect(stdout).toMatch(/^(\d+ )\1\1$/);
-});
-
 it('precompiled code is used only for the text that it was compiled from', () => {
   const program = `
     import { readFileSync } from 'node:fs';

@@ -4,7 +4,7 @@
  * A defect is new if no earlier night had it. A night that does not meet it proves nothing: only a
  * replay of its plan makes it fixed, and then it is new again if it returns.
  */
-import { firstResult, groupBy } from '../../src/base/helpers/lists';
+import { firstResult } from '../../src/base/helpers/lists';
 import type { Replay } from '../result/changes';
 import { checkIdOf, splitCheckName } from '../result/checkNames';
 import { currentName } from '../defects/upstream';
@@ -42,12 +42,12 @@ export class DefectHistory {
 
   /** `results` begins with the oldest night. */
   constructor(results: readonly NightResult[]) {
-    for (const [run, ofRun] of groupBy(results, (result) => result.run)) {
+    for (const [run, ofRun] of Map.groupBy(results, (result) => result.run)) {
       const names = defectNamesIn(run, certainNamesOf);
       for (const result of ofRun) this.names.set(result, names.get(result.property) ?? []);
     }
     const open = new Set<string>();
-    for (const [night, ofNight] of groupBy(results, (result) => result.night))
+    for (const [night, ofNight] of Map.groupBy(results, (result) => result.night))
       this.addNight(night, ofNight, open);
   }
 

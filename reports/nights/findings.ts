@@ -1,6 +1,5 @@
 /** Groups the results of the latest night into findings, and says how long each has been there. */
 import { rankOf } from '../../models/check';
-import { groupBy } from '../../src/base/helpers/lists';
 import { plainTitle, splitCheckName } from '../result/checkNames';
 import { excuseOfNight } from '../verdict/decide';
 import { diagnose, type RootCause } from '../verdict/diagnose';
@@ -46,7 +45,7 @@ function symptomsIn(
 ): ReadonlyMap<CheckTrack | undefined, readonly CheckTrack[]> {
   const nameOf = (run: StoredRun, id: string | undefined): string => `${run.path}\n${id}`;
   const byName = new Map(tracks.map((track) => [nameOf(track.run, track.property.id), track]));
-  return groupBy(tracks, ({ run, property }) => byName.get(nameOf(run, property.symptomOf)));
+  return Map.groupBy(tracks, ({ run, property }) => byName.get(nameOf(run, property.symptomOf)));
 }
 
 /** Finds the root cause of each of these failed checks, ignoring the other failures of its run. */
@@ -82,7 +81,7 @@ export function nightlyFindings(
     );
     const roots = latest.filter((track) => track.states[last] === wanted && !isSymptom.has(track));
     const causes = causesOf([...roots, ...symptomsOf(roots)]);
-    const groups = groupBy(
+    const groups = Map.groupBy(
       roots,
       ({ property, promise }) => causes.get(property)?.signature ?? splitCheckName(promise).rule,
     );

@@ -17,7 +17,7 @@ import {
   type NightState,
 } from './nights';
 import { ownDataSentences } from './ownData';
-import { groupBy, sum } from '../../src/base/helpers/lists';
+import { sum } from '../../src/base/helpers/lists';
 
 export interface NightHeadline {
   /** The verdict, which gives the headline its colour. */
@@ -37,7 +37,7 @@ const REASONS_MAX = 3;
 function reasonLines({ nights }: Nights): readonly string[] {
   const results = (nights.at(-1)?.runs ?? []).flatMap(resultsWithTarget);
   const open = results.filter((result) => stateOf(result) === 'unknown');
-  const byReason = groupBy(open, ({ title, reason = title }) =>
+  const byReason = Map.groupBy(open, ({ title, reason = title }) =>
     shortened(reason.split('\n', REASON_LINES_MAX).join(' '), REASON_LENGTH_MAX),
   );
   const lines = [...byReason]
@@ -180,7 +180,9 @@ function environmentOf({ runs }: Night): ReadonlyMap<string, string> {
   ]);
   const textOf = (pairs: typeof all): string =>
     [...new Set(pairs.map(([, value]) => value))].sort().join(', ');
-  return new Map([...groupBy(all, ([name]) => name)].map(([name, pairs]) => [name, textOf(pairs)]));
+  return new Map(
+    [...Map.groupBy(all, ([name]) => name)].map(([name, pairs]) => [name, textOf(pairs)]),
+  );
 }
 
 /** Lists differences between the last two nightly runs, such as `etcd 3.6: 3.6.16 → 3.6.17`. */

@@ -1,5 +1,4 @@
 /** Tracks the checks and the defects of each target from night to night. */
-import { groupBy } from '../../src/base/helpers/lists';
 import type { Replay } from '../result/changes';
 import { checkNameOf } from '../result/checkNames';
 import type { PropertyResult } from '../result/runReport';
@@ -76,7 +75,9 @@ function lastingRegressions(
   const regressions = [...nights.flat(), ...replaced].filter(
     (one) => one.property.trial?.outcome === 'regression' && builds.has(buildOf(one)),
   );
-  return [...groupBy(regressions, (one) => buildOf(one) + one.property.trial!.signature).values()]
+  return [
+    ...Map.groupBy(regressions, (one) => buildOf(one) + one.property.trial!.signature).values(),
+  ]
     .filter((same) => same.every((one) => one.night < night))
     .map(([first]) => ({ ...first!, night }));
 }
@@ -104,7 +105,7 @@ export function nightsOf(
   results.at(-1)?.push(...lastingRegressions(results, replaced));
   const shown = results.slice(-NIGHTS_MAX);
   const names = shown.toReversed().flatMap((night) => night.map(({ target }) => target).sort());
-  const byTarget = groupBy(results.flat(), ({ target }) => target);
+  const byTarget = Map.groupBy(results.flat(), ({ target }) => target);
   const targets = [...new Set(names)].map((name) => targetNights(name, byTarget.get(name)!, all));
   return { nights: all.slice(-NIGHTS_MAX), targets };
 }
@@ -118,8 +119,8 @@ function targetNights(
   const shown = [...nights.keys()].slice(-NIGHTS_MAX);
   const rankOf = (result: NightResult): number => nightStates.indexOf(history.stateOf(result));
   const recent = results.filter(({ night }) => night >= shown[0]!);
-  const tracks = [...groupBy(recent, ({ promise }) => promise).values()].map((ofCheck) => {
-    const byNight = groupBy(ofCheck, ({ night }) => night);
+  const tracks = [...Map.groupBy(recent, ({ promise }) => promise).values()].map((ofCheck) => {
+    const byNight = Map.groupBy(ofCheck, ({ night }) => night);
     const worst = shown.map(
       (night) => byNight.get(night)?.sort((a, b) => rankOf(a) - rankOf(b))[0],
     );

@@ -1,5 +1,5 @@
 /** Says what changed, in the words that the terminal, the summary, the page and the chat share. */
-import { groupBy, partition, sum } from '../../src/base/helpers/lists';
+import { partition, sum } from '../../src/base/helpers/lists';
 import { counted } from '../../src/base/helpers/words';
 import {
   CHANGED,
@@ -59,7 +59,7 @@ function describeCounts({ target, baseline, outcome, reason }: Trial): string {
 /** Lists the failures that the triage has counted as the defect of these results. */
 export function describeAbsorbed(results: readonly PropertyResult[]): string {
   const all = results.flatMap(({ finding }) => finding?.absorbed ?? []);
-  return [...groupBy(all, ({ title }) => title)]
+  return [...Map.groupBy(all, ({ title }) => title)]
     .map(([title, same]) => `${counted(sum(same.map(({ count }) => count)), 'failure')}: ${title}`)
     .join('; ');
 }

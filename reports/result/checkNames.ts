@@ -13,7 +13,6 @@ import {
   workloadOfHistory,
 } from './legacyLabels';
 import { type PropertyResult, type TargetReport, checkStates, stateOf } from './runReport';
-import { groupBy } from '../../src/base/helpers/lists';
 
 /** Returns the name of the check, which is stable across runs. */
 export function checkNameOf({ promise, id }: Pick<PropertyResult, 'promise' | 'id'>): string {
@@ -112,7 +111,7 @@ function targetKey({ command, invocation, target }: LabelledRun): string {
 /** Labels each run with its target. A run that lacks a version copies another run's label. */
 export function targetLabels(runs: readonly LabelledRun[]): readonly string[] {
   const started = runs.filter(({ target }) => target.version !== undefined);
-  const byTarget = groupBy(started, targetKey);
+  const byTarget = Map.groupBy(started, targetKey);
   return runs.map((run) => {
     const twin = run.target.version === undefined ? byTarget.get(targetKey(run))?.[0] : undefined;
     return targetLabel((twin ?? run).target);

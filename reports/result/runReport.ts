@@ -12,7 +12,7 @@ import type { Reach, RecordSummary, Replay, ResponseChange, Trial } from './chan
 import type { BackupFile, DrillFigures } from './drills';
 import type { Excuse } from './excuses';
 import type { CliInvocation } from './invocation';
-import { sum, groupBy } from '../../src/base/helpers/lists';
+import { sum } from '../../src/base/helpers/lists';
 import type { Shard } from '../../src/base/helpers/shard';
 
 /** The outcome of a check. `skipped` never counts as a pass, and always comes with a reason. */
@@ -381,7 +381,7 @@ function describeChecks(all: readonly PropertyResult[], showsCauseCount: boolean
 /** Returns a sentence for each reason why tests never ran. */
 export function notRunSentences(properties: readonly PropertyResult[]): readonly string[] {
   const all = properties.flatMap(({ notRun = [] }) => notRun);
-  return [...groupBy(all, ({ reason }) => reason)].map(([reason, tests]) => {
+  return [...Map.groupBy(all, ({ reason }) => reason)].map(([reason, tests]) => {
     return `Did not run ${listed([...new Set(tests.map(({ what }) => what))], 6)}: ${reason}`;
   });
 }
@@ -440,7 +440,7 @@ export function formatSeconds(seconds: number): string {
 
 /** Lists the versions of upgraded members, one line per history: `kv: m1 3.5.36 > 3.6.17`. */
 export function memberLines({ members = [] }: TargetReport): readonly string[] {
-  return [...groupBy(members, ({ history = '' }) => history)].map(([run, group]) => {
+  return [...Map.groupBy(members, ({ history = '' }) => history)].map(([run, group]) => {
     const texts = group.map(({ name, versions }) => `${name} ${versions.join(' > ')}`);
     return `${run && `${run}: `}${texts.join(', ')}`;
   });

@@ -1,7 +1,6 @@
 /** Finds the runs of a job that produced no verdict, so that a report does not look complete. */
 import type { Shard } from '../../src/base/helpers/shard';
 import type { MissingRun } from './runReport';
-import { groupBy } from '../../src/base/helpers/lists';
 
 interface ShardedRun {
   readonly label: string;
@@ -15,7 +14,7 @@ export function missingRun({ label, shard }: ShardedRun, name = ''): Required<Mi
 
 /** Returns the missing shards of every job that has at least one shard among the runs. */
 export function missingShards(runs: readonly ShardedRun[]): readonly Required<MissingRun>[] {
-  const jobs = groupBy(runs, ({ label, shard }) => `${label} ${shard?.count}`);
+  const jobs = Map.groupBy(runs, ({ label, shard }) => `${label} ${shard?.count}`);
   return [...jobs.values()].flatMap((job) => {
     const [label, count] = [job[0]!.label, job[0]!.shard?.count ?? 0];
     return Array.from({ length: count }, (_, i) => i + 1)

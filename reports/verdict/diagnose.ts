@@ -7,7 +7,6 @@
  */
 import type { Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
-import { groupBy } from '../../src/base/helpers/lists';
 import { largestOf } from './known/bounds';
 import { reasonFor, expiryDateFrom, joinedEntry, storedSignature } from './known/knownLines';
 import { placeOf, checkIdOf, isFailedRestore, targetNameOf } from '../result/checkNames';
@@ -210,8 +209,8 @@ export function separateCauses(run: DiagnosisInput): readonly RootCause[] {
   const roots = rootsOf(failures);
   const isRoot = (failure: CheckFailure): boolean => roots.get(failure) === failure;
   const defectOf = defectNames(failures.filter(isRoot));
-  const groups = groupBy(failures.filter(isRoot), defectOf);
-  const symptoms = groupBy(
+  const groups = Map.groupBy(failures.filter(isRoot), defectOf);
+  const symptoms = Map.groupBy(
     failures.filter((failure) => !isRoot(failure)),
     (failure) => defectOf(roots.get(failure)!),
   );

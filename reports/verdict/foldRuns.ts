@@ -1,5 +1,4 @@
 /** Combines several runs: results with the same id become one result, and no failure is lost. */
-import { groupBy } from '../../src/base/helpers/lists';
 import { worstOf } from '../result/checkNames';
 import { withSteps } from '../result/checkResults';
 import {
@@ -35,7 +34,7 @@ export function foldRuns(runs: readonly NamedRun[], kind: RunKind): CombinedRun 
   const runResults = runs.flatMap(({ name: run, properties }) =>
     properties.map((property) => ({ run, property })),
   );
-  const groups = groupBy(runResults, ({ property }) => property.id);
+  const groups = Map.groupBy(runResults, ({ property }) => property.id);
   return {
     seconds: runs.reduce((sum, { seconds }) => sum + seconds, 0),
     properties:
@@ -60,7 +59,7 @@ function combineWorkloads(groups: readonly (readonly RunResult[])[]): readonly P
   const signatureOf = ({ property: { finding, symptomOf } }: RunResult): string | undefined =>
     symptomOf === undefined ? finding?.signature : undefined;
   const defectGroups = groups.flatMap((group) => {
-    const defects = groupBy(group.filter(signatureOf), signatureOf);
+    const defects = Map.groupBy(group.filter(signatureOf), signatureOf);
     const [, ...otherDefects] = defects.values();
     for (const sameDefect of otherDefects) {
       const id = `${sameDefect[0]!.run}/${sameDefect[0]!.property.id}`;
@@ -142,6 +141,6 @@ function sumCounts(
 }
 
 function sumFaults(faults: readonly FaultKind[]): readonly FaultKind[] {
-  const kinds = [...groupBy(faults, ({ name }) => name).values()];
+  const kinds = [...Map.groupBy(faults, ({ name }) => name).values()];
   return kinds.map((same) => ({ ...same[0]!, count: faultCountOf({ faults: same }) }));
 }

@@ -2,7 +2,6 @@
  * Joins the findings that a run has linked to one probable cause, such as a wrong row of the
  * conformance table. The link excuses nothing, so the entry for known.yaml names each of them.
  */
-import { groupBy } from '../../src/base/helpers/lists';
 import { placeOf } from '../result/checkNames';
 import { joinedEntry } from './known/knownLines';
 import type { RootCause } from './rootCause';
@@ -30,7 +29,7 @@ function leaderOf(group: readonly RootCause[]): RootCause {
 export function joinedCauses(all: readonly RootCause[]): readonly RootCause[] {
   const keyOf = ({ finding, witness, known }: RootCause): string =>
     [witness.target, known === undefined, finding.explainedBy ?? finding.signature].join();
-  const groups = groupBy(all, (cause) => (cause.upstream ? cause : keyOf(cause)));
+  const groups = Map.groupBy(all, (cause) => (cause.upstream ? cause : keyOf(cause)));
   const byLeader = new Map([...groups.values()].map((group) => [leaderOf(group), group]));
   return all.flatMap((leader) => {
     const others = byLeader.get(leader)?.filter((one) => one !== leader);

@@ -1,5 +1,4 @@
 /** Summarizes a run: verdict counts per workload, and why checks were inconclusive or skipped. */
-import { groupBy } from '../../src/base/helpers/lists';
 import { splitCheckName, checkNameOf } from '../result/checkNames';
 import { groupDigits, verdictLabels, type PropertyResult, type Verdict } from '../result/runReport';
 import { legacySummary } from './legacy/upgrade';
@@ -19,7 +18,7 @@ export function hasTargets(properties: readonly PropertyResult[]): boolean {
 
 /** Sums the operations of all workloads, once each: a workload's checks all see the same ones. */
 export function operationsOf(properties: readonly PropertyResult[]): number {
-  return [...groupBy(properties, (result) => `${result.target} ${partOf(result)}`).values()]
+  return [...Map.groupBy(properties, (result) => `${result.target} ${partOf(result)}`).values()]
     .map((part) => part.reduce((max, { evidence }) => Math.max(max, evidence.operations ?? 0), 0))
     .reduce((sum, count) => sum + count, 0);
 }
@@ -33,7 +32,9 @@ export function partTable(
   rowsMax = Infinity,
 ): readonly (readonly string[])[] {
   const isByTarget = hasTargets(properties);
-  const parts = [...groupBy(properties, (other) => (isByTarget && other.target) || partOf(other))];
+  const parts = [
+    ...Map.groupBy(properties, (other) => (isByTarget && other.target) || partOf(other)),
+  ];
   const count = (part: readonly PropertyResult[], wantedVerdict: Verdict): number =>
     part.filter(({ verdict }) => verdict === wantedVerdict).length;
   if (parts.length > rowsMax) {
@@ -66,7 +67,7 @@ export function reasonsOf(
   const matchingResults = properties.filter(({ verdict }) => verdict === wantedVerdict);
   const patternOf = (result: PropertyResult) =>
     shortReason(result).replaceAll(/\d[\d.,\u00a0]*/g, '#');
-  return [...groupBy(matchingResults, patternOf).values()]
+  return [...Map.groupBy(matchingResults, patternOf).values()]
     .sort((a, b) => isRejection(b) - isRejection(a) || b.length - a.length)
     .map(([first, ...others]) => {
       const reason = shortReason(first!);

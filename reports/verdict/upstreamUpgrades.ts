@@ -1,5 +1,4 @@
 /** Finds the etcd release that fixes the most findings of a run, using the upstream issue table. */
-import { groupBy } from '../../src/base/helpers/lists';
 import type { RootCause } from './diagnose';
 import { isEtcd, issueWithId, releasesOf, type TestedStore } from '../defects/upstream';
 import {
@@ -80,7 +79,7 @@ export function upgradeAdviceFor(
   causes: readonly RootCause[],
   runTarget?: TestedStore,
 ): readonly UpgradeAdvice[] {
-  const byTarget = groupBy(causes, ({ target }) => target ?? '');
+  const byTarget = Map.groupBy(causes, ({ target }) => target ?? '');
   return [...byTarget.values()].flatMap((group) => upgradeOf(group, runTarget) ?? []);
 }
 

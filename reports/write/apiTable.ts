@@ -1,7 +1,6 @@
 /** The conformance table of a store, for a terminal, a README and a page. */
 import { rankOf } from '../../models/check';
 import { escapeMarkdown } from '../../src/base/helpers/escapes';
-import { groupBy } from '../../src/base/helpers/lists';
 import { capitalized, counted, listed, plural } from '../../src/base/helpers/words';
 import { COLUMNS_DEFAULT, fitLines, hanging, wrap } from '../../src/base/helpers/wrap';
 import {
@@ -120,7 +119,7 @@ function worstFirst({ findings }: ApiTable): readonly ApiTableRow[] {
 }
 
 function areasOf({ findings }: ApiTable): readonly (readonly [string, readonly ApiTableRow[]])[] {
-  return [...groupBy(findings, ({ area }) => area)];
+  return [...Map.groupBy(findings, ({ area }) => area)];
 }
 
 /** Says what works and in which areas. */
@@ -160,7 +159,7 @@ export function apiText(api: ApiTable, columns = COLUMNS_DEFAULT): string {
     ]),
     '',
   ]);
-  const byDefect = groupBy(failed, ({ what, sameAs = what }) => sameAs);
+  const byDefect = Map.groupBy(failed, ({ what, sameAs = what }) => sameAs);
   const failures = [...byDefect.values()]
     .flatMap((rows) => rows.toSorted((a, b) => Number('sameAs' in a) - Number('sameAs' in b)))
     .flatMap((row) => [

@@ -9,6 +9,7 @@ import { request as httpRequest, type IncomingMessage, type RequestOptions } fro
 import { request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
+import type { ReadableWritablePair } from 'node:stream/web';
 import { connect as tlsConnect } from 'node:tls';
 
 import { RejectedPost, withRetries, type RetryLimits } from './webhookRetries';
@@ -59,8 +60,10 @@ async function tunnel(proxy: URL, url: URL, signal: AbortSignal): Promise<Reques
   }
   const host = hostOf(url);
   const identity = isIP(host) === 0 ? { host, servername: host } : { host };
-  // On Node 26, TLS directly on this socket often ends with a reset; on a plain stream it does not.
-  const stream = Duplex.from({ readable: socket, writable: socket });
+  // TLS directly on this socket often ends with a reset, but on a plain stream it does not. Node
+  // accepts a pair of its own streams here, although its types list only a pair of web streams.
+  const ends: unknown = { readable: socket, writable: socket };
+  const stream = Duplex.from(ends as ReadableWritablePair);
   return { createConnection: () => tlsConnect({ socket: stream, ...identity }), defaultPort: 443 };
 }
 

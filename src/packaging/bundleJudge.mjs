@@ -27,7 +27,7 @@ function bundle(folder) {
     outfile: join(root, 'dist', folder, 'index.js'),
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     sourcemap: true,
     plugins: [{ name: 'one folder', setup: (api) => api.onResolve({ filter: /^\./ }, resolve) }],
   });

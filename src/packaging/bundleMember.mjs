@@ -26,7 +26,7 @@ export function bundleMember() {
     bundle: true,
     packages: 'external',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     sourcemap: true,
     plugins: [
       { name: 'shared', setup: (plugin) => plugin.onResolve({ filter: SHARED }, external) },

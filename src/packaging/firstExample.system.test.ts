@@ -148,10 +148,6 @@ describe('the first example in docs/write-tests/property.md', () => {
     expect(out).toBe(codeBlocks(page, 'text')[0]);
   });
 
-  if (Number.parseInt(process.versions.node, 10) < 22) {
-    it.todo('skipped: fast-check 5 needs Node.js 22');
-    return;
-  }
   it('type-checks and finds the documented bug with fast-check 5', () => {
     const program = examples['whole']!.replace("from 'fast-check'", "from 'fast-check-5'");
     expect(program).toContain('fast-check-5');

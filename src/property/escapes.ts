@@ -98,10 +98,9 @@ export async function findRealCall(rerun: () => Promise<unknown>): Promise<Escap
 function debuggerSession(): Session | undefined {
   const node = realProcess as NodeJS.Process;
   if (!node.features.inspector) return undefined;
-  // Attaching the inspector to Jest's sandbox has crashed Node 26, and a reused worker on Node 20.
+  // Attaching the inspector to Jest's sandbox can crash Node.
   const isInSandbox = !(realProcess instanceof Object);
-  if (isInSandbox && (node.connected || Number.parseInt(node.versions.node) >= 26))
-    return undefined;
+  if (isInSandbox) return undefined;
   const inspector = node.getBuiltinModule('node:inspector');
   if (inspector.url() !== undefined) return undefined;
   const session = new inspector.Session();

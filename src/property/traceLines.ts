@@ -1,6 +1,5 @@
 /** Formats a trace. A short trace keeps the messages that mattered and folds the routine ones. */
 
-import { groupBy } from '../base/helpers/lists';
 import { counted, shortened } from '../base/helpers/words';
 import { messageName, type TraceStep } from './runTrace';
 
@@ -86,7 +85,7 @@ function repeatLines(
 ): readonly string[] {
   const { ms } = repeats[0]!;
   const head = format({ ms, text: '', cause: undefined });
-  const groups = [...groupBy(repeats, gistOf)].sort(([, a], [, b]) => b.length - a.length);
+  const groups = [...Map.groupBy(repeats, gistOf)].sort(([, a], [, b]) => b.length - a.length);
   const counts = groups.slice(0, REPEATS_LISTED).map(([gist, { length }]) => `${length} x ${gist}`);
   if (groups.length > REPEATS_LISTED) counts.push(`and ${groups.length - REPEATS_LISTED} others`);
   return [
@@ -117,7 +116,7 @@ export function relevantMessages(steps: readonly TraceStep[]): readonly TraceSte
 
 /** Summarizes omitted messages by label, as in `(14 messages: 8 append, 6 ack; 4 blocked)`. */
 function foldText(omitted: readonly TraceStep[]): string {
-  const labels = [...groupBy(omitted, ({ delivery }) => delivery!.message.label)]
+  const labels = [...Map.groupBy(omitted, ({ delivery }) => delivery!.message.label)]
     .sort(([, left], [, right]) => right.length - left.length)
     .map(([label, steps]) => `${steps.length} ${label}`);
   const shown = labels.slice(0, FOLD_LABELS_MAX).join(', ');
@@ -130,7 +129,7 @@ function foldText(omitted: readonly TraceStep[]): string {
 /** Keeps the last distinct lines of the logs, and one line for a client's further attempts. */
 function withoutRepetition(all: readonly TraceStep[]): readonly TraceStep[] {
   const logs = [
-    ...groupBy(
+    ...Map.groupBy(
       all.filter(({ isLog }) => isLog),
       gistOf,
     ).values(),

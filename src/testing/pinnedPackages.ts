@@ -1,6 +1,6 @@
 /** Makes the tests that install packages from the registry independent of new releases. */
 
-const RELEASED_BEFORE = '2026-12-26';
+const RELEASED_BEFORE = '2027-01-07';
 
 /**
  * Flags for `npm install` that pin indirect dependencies too, as a lock file would.

@@ -18,7 +18,7 @@ it("the gate workflow runs every step of the gate, with other projects' test dat
   expect(commandsOf('gate', 'run')).toEqual([CHECK_OUT_EVIDENCE, '.ci/run ${{ inputs.flags }}']);
 });
 
-it("each night tests every version of Node.js with other projects' test data", () => {
+it("each night runs the tests with other projects' test data", () => {
   expect(commandsOf('nightly', 'tests')).toContain(CHECK_OUT_EVIDENCE);
 });
 

@@ -1,5 +1,5 @@
 /** Reads which lines of Go code a unified diff has changed, and finds them in a profile. */
-import { addTo, groupBy } from '../../../src/base/helpers/lists';
+import { addTo } from '../../../src/base/helpers/lists';
 import { patchesIn, type Patch } from './patches';
 
 /** The numbers of the changed lines in the new version, by the path of their file. */
@@ -49,7 +49,7 @@ export function changedBlocks(
   blocks: Iterable<string>,
 ): ReadonlyMap<string, ReadonlyMap<number, readonly string[]>> {
   const parsed = [...blocks].map((block) => BLOCK.exec(block)!);
-  const files = [...groupBy(parsed, ([, file]) => withoutVersions(file!))];
+  const files = [...Map.groupBy(parsed, ([, file]) => withoutVersions(file!))];
   files.sort(([a], [b]) => a.length - b.length);
   const entries = [...diff].flatMap(([path, numbers]) => {
     const [, own] = files.find(([file]) => file.endsWith(withoutVersions(path))) ?? [];

@@ -1,7 +1,6 @@
 /** Generators of faults. Each kind is as likely as any other that a case has. */
 import fc from 'fast-check';
 
-import { groupBy } from '../../../src/base/helpers/lists';
 import { damageKinds } from '../../cluster/faults/fileDamage';
 import { isRepeatable, messageKinds } from '../../cluster/targets/intercepted';
 import { oneIn } from './requests';
@@ -71,7 +70,7 @@ const stepsPerFault = { keyRequest: 24, otherRequest: 8, recovery: 2 };
 
 /** Draws the fault of a step, if it gets one. */
 export function faultsOf(step: Step, setting: Setting): fc.Arbitrary<StepFault | undefined> {
-  const families = groupBy(Object.entries(generators), ([f]) => f in faultsAtMessages || f);
+  const families = Map.groupBy(Object.entries(generators), ([f]) => f in faultsAtMessages || f);
   const choices = [...families.values()]
     .map((family) => family.flatMap(([, generate]) => generate(setting)))
     .filter((family) => family.length > 0)

@@ -1,6 +1,5 @@
 /** The traits of steps and clusters: those of their requests, and how these are sent. */
 import { cached } from '../../../src/base/helpers/cached';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { isEtcdRequest } from './requestShapes';
 import { traitsOfRequest } from './requestTraits';
 import { nameOfFlag } from './flags';
@@ -57,7 +56,7 @@ function changesIn(steps: readonly Step[], name: Change['change']): readonly Cha
 
 /** Returns the labels of all steps, and of what only several steps can do. */
 export function traitsOfSteps(steps: readonly Step[]): readonly string[] {
-  const byRange = groupBy(changesIn(steps, 'grantPermission'), ({ role, permission }) =>
+  const byRange = Map.groupBy(changesIn(steps, 'grantPermission'), ({ role, permission }) =>
     JSON.stringify([role, permission?.key, permission?.rangeEnd]),
   );
   const isReplaced = [...byRange.values()].some(

@@ -15,7 +15,6 @@ import {
   type CheckResult,
   type Evidence,
 } from '../../../reports';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { counted, listed } from '../../../src/base/helpers/words';
 import { crashFinding, crashSignature } from '../../stage/checks/crash';
 import type { Scope } from '../draw/drawPlan';
@@ -173,7 +172,7 @@ export function withPlan(finding: Finding, defect: Defect): Finding {
 
 /** Completes a finding with its plan, its control runs and the failures that it has absorbed. */
 export function reportedFinding(finding: Finding, defect: Defect, search: Search): Finding {
-  const byTitle = groupBy(search.triage.register.sightingsOf(defect), (title) => title);
+  const byTitle = Map.groupBy(search.triage.register.sightingsOf(defect), (title) => title);
   const absorbed = [...byTitle].map(([title, { length }]) => ({ title, count: length }));
   const isWorthListing = absorbed.length > (defect.knownBy === undefined ? 1 : 0);
   return {

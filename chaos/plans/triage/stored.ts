@@ -3,7 +3,6 @@
  * that plan fails there. A stored defect that the build lacks excuses no other failure.
  */
 import type { Replay, StoredPlan, Tally } from '../../../reports/result/changes';
-import { groupBy } from '../../../src/base/helpers/lists';
 import type { Plan } from '../format/plan';
 import { parsePlan, planText, type Shown } from '../format/planFile';
 import type { Failure } from '../execute/failure';
@@ -216,7 +215,7 @@ export function storedDefectsOf(
     const { plan, shows } = parsePlan(text);
     return shows === undefined ? [] : [{ names: [...names, shows.signature], text, plan, shows }];
   });
-  return [...groupBy(parsed, ({ shows }) => shows.signature).values()].map((same) => {
+  return [...Map.groupBy(parsed, ({ shows }) => shows.signature).values()].map((same) => {
     const names = [...new Set(same.flatMap((one) => one.names))];
     const { text, plan, shows } = same.sort(byProgress)[0]!;
     const fitted = fit(plan);

@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { writeReports, type PropertyResult, type RunReport } from '../../../reports';
 import { defectsListedFor, savedPlansOf } from '../../../reports/defects/listedDefects';
 import { hasVerdict } from '../../../reports/result/runReport';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import { listed } from '../../../src/base/helpers/words';
 import { nameOfFlag } from '../../plans/format/flags';
@@ -301,7 +300,7 @@ class TwoBuilds implements Comparison {
 
   /** Returns the tests that the target has skipped as a whole, and that the baseline can run. */
   private async runOnlyByBaseline(results: readonly Repeatable[]): Promise<readonly string[]> {
-    const skipped = [...groupBy(results, ({ test }) => test.name).values()].filter((same) =>
+    const skipped = [...Map.groupBy(results, ({ test }) => test.name).values()].filter((same) =>
       same.every(({ verdict }) => verdict === 'skipped'),
     );
     const describe = async ([first]: readonly Repeatable[]): Promise<readonly string[]> => {

@@ -3,7 +3,6 @@ import { defineCheck } from '../../../models';
 import { inconclusive, needing, passed, type CheckResult, type RunReport } from '../../../reports';
 import type { Trial } from '../../../reports/result/changes';
 import type { BaselineComparison } from '../../../reports/result/runReport';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
 import type { RecordResults } from '../../suites/record/results';
 import { isOwnFailure } from './trials';
@@ -62,7 +61,7 @@ function distinct(trials: readonly Trial[]): readonly Trial[] {
   const sorted = trials.toSorted(
     (a, b) => outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome),
   );
-  return [...groupBy(sorted, ({ signature }) => signature).values()].map(([first]) => first!);
+  return [...Map.groupBy(sorted, ({ signature }) => signature).values()].map(([first]) => first!);
 }
 
 /** Says whether the comparison did its work. Without that, "no regression" would prove nothing. */
@@ -75,7 +74,7 @@ export function comparedResult(
   const evidence = { counts: { plans: parts, responses: facts, findings: trials.length } };
   const untried = trials.filter(({ outcome }) => outcome === 'untried');
   const reasons = [
-    ...[...groupBy(untried, ({ reason }) => reason)].map(
+    ...[...Map.groupBy(untried, ({ reason }) => reason)].map(
       ([reason, { length }]) => `${counted(length, 'finding')} could not be compared: ${reason}`,
     ),
     doubt,

@@ -22,7 +22,6 @@ import { ConcurrencyLimiter, allSettled } from '../../time/schedule/limiter';
 import type { Machine } from '../../time/machine';
 import { culpritOf, damageOf, firstDamage, triggerOfDamage } from './firstDamage';
 import type { OpenedBuild } from '../../plans/search/openBuild';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { cached } from '../../../src/base/helpers/cached';
 import { signatureOfRow, type Outcomes } from '../../suites/table/results';
 
@@ -53,7 +52,9 @@ function regressionsIn(
   });
   const sizeOf = ({ shows }: Regression): number => shows?.trigger?.length ?? Infinity;
   all.sort((a, b) => sizeOf(a) - sizeOf(b) || bySeverity(a.finding, b.finding));
-  return [...groupBy(all, ({ finding }) => finding.signature).values()].map(([first]) => first!);
+  return [...Map.groupBy(all, ({ finding }) => finding.signature).values()].map(
+    ([first]) => first!,
+  );
 }
 
 /** The experiments on the regressions of one run. Each is made once, when it is first needed. */

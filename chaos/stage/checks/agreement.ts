@@ -5,7 +5,6 @@ import {
   findingKinds,
   findingOf,
 } from '../../../models';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { failed, inconclusive, passed, skipped, type CheckResult } from '../../../reports';
 import { listed } from '../../../src/base/helpers/words';
 import { describeDivergence } from './readBack/divergence';
@@ -51,7 +50,7 @@ function differenceOf(states: readonly MemberFinalState[], revision: number) {
  */
 export function divergedMembers({ finalStates }: FinalPhaseResult): readonly (readonly string[])[] {
   const comparedStates = finalStates.filter(({ fingerprint }) => fingerprint !== undefined);
-  const groups = [...groupBy(comparedStates, ({ fingerprint }) => fingerprint).values()];
+  const groups = [...Map.groupBy(comparedStates, ({ fingerprint }) => fingerprint).values()];
   const maxSize = Math.max(0, ...groups.map(({ length }) => length));
   const largestGroups = maxSize === 0 ? [[]] : groups.filter(({ length }) => length === maxSize);
   const divergedEarlier = finalStates.filter(({ divergedAt }) => divergedAt !== undefined);

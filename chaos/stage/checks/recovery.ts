@@ -1,6 +1,6 @@
 /** Checks that members stay alive, respond, and recover from faults. */
 import { defineCheck, findingKinds, findingOf } from '../../../models';
-import { groupBy, sum } from '../../../src/base/helpers/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import type { History } from '../../../src/history';
 import {
   failed,
@@ -111,7 +111,7 @@ export function checkAlive(
   if (!ownsMembers) return [skipped(alive, 'the members were not started by this run')];
   if (exits.length === 0) return [passed(alive, evidence)];
   const crashes = exits.map((exit) => ({ exit, finding: crashFinding(crashOf(exit), alive.id) }));
-  return [...groupBy(crashes, ({ finding }) => finding.signature).values()].map((group, i) => {
+  return [...Map.groupBy(crashes, ({ finding }) => finding.signature).values()].map((group, i) => {
     const { exit, finding } = group[0]!;
     const numberedCheck = { id: `${alive.id}-${i + 1}`, title: `${alive.title} (${i + 1})` };
     const countedFinding = {

@@ -3,7 +3,6 @@
  * checks pass, so this result comes first and quotes the store's error. It is not a failure: a
  * store may support only part of the API.
  */
-import { groupBy } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import { skipped, type CheckResult } from '../../../reports';
 
@@ -15,7 +14,7 @@ const REJECTED_SHARE = 0.5;
 
 /** Returns a skipped result that lists the mostly rejected operation types, if there are any. */
 export function checkRejections(operations: readonly Operation[]): CheckResult | undefined {
-  const byType = groupBy(operations, ({ f }) => f);
+  const byType = Map.groupBy(operations, ({ f }) => f);
   const reasons = [...byType].flatMap(([f, attempts]) => describeRejections(f, attempts) ?? []);
   if (reasons.length === 0) return undefined;
   const name = { id: 'refused', title: "The store accepts the workload's operations" };
@@ -33,7 +32,7 @@ function describeRejections(f: string, attempts: readonly Operation[]): string |
   const summary = hasAnySucceeded
     ? `${rejected.length} of ${attempts.length} ${f} were rejected`
     : `no ${f} succeeded`;
-  const byError = [...groupBy(rejected, ({ error }) => error)];
+  const byError = [...Map.groupBy(rejected, ({ error }) => error)];
   const [mostFrequent] = byError.sort(([, a], [, b]) => b.length - a.length)[0]!;
   return `${summary}: ${mostFrequent}`;
 }

@@ -4,7 +4,6 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 
-import { groupBy } from '../../../src/base/helpers/lists';
 import { isUnsupported, type Failure } from '../../../src/etcd/client';
 import type { Correct } from './correct';
 import { gatewayValue } from '../../../src/etcd/client/gateway';
@@ -150,7 +149,7 @@ function markEvidence(
   const reads = all.filter((one) => isRead(one) && isServed(one) && one.rpc !== 'Status');
   const later = reads.filter(({ atMs }) => atMs >= offending.atMs);
   if (correct?.type === 'agreement') {
-    for (const group of groupBy(later, textOfRequest).values()) {
+    for (const group of Map.groupBy(later, textOfRequest).values()) {
       const compared = [...new Set(group.map(({ member }) => member))];
       if (compared.length > 1 && new Set(group.map(textOfResponse)).size > 1)
         Object.assign(group[0]!, { isEvidence: true, compared });

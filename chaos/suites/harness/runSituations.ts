@@ -7,7 +7,6 @@
 import { join } from 'node:path';
 
 import { asInconclusive, inconclusive, skipped, type CheckResult } from '../../../reports';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { counted, listed } from '../../../src/base/helpers/words';
 import type { EarlierDefects } from '../../plans/triage/earlier';
 import { beside } from '../../time/quiet';
@@ -298,7 +297,7 @@ function leftOutResult(
   supported: readonly Situation[],
 ): CheckResult {
   const title = counted(tests.length, 'more short test');
-  const groups = [...groupBy(tests, reasonOf)];
+  const groups = [...Map.groupBy(tests, reasonOf)];
   const reasons = groups.map(
     ([reason, group]) => `${reason}: ${group.map(({ name }) => name).join(', ')}`,
   );
@@ -318,7 +317,7 @@ function leftOutResult(
 /** A pass has a reason only if it lacks the proof of an event, or has a detection limit. */
 function unprovenNotes(results: readonly CheckResult[]): readonly string[] {
   const unproven = results.filter(({ verdict, reason }) => verdict === 'ok' && reason);
-  return [...groupBy(unproven, ({ reason }) => reason)].map(([reason, group]) => {
+  return [...Map.groupBy(unproven, ({ reason }) => reason)].map(([reason, group]) => {
     const ids = group.map(({ id }) => id);
     return `Passed with ${reason}: ${listed(ids, NAMES_MAX)}.`;
   });

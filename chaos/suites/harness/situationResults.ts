@@ -14,7 +14,7 @@ import {
   type CheckResult,
   withSteps,
 } from '../../../reports';
-import { firstResult, groupBy, sum } from '../../../src/base/helpers/lists';
+import { firstResult, sum } from '../../../src/base/helpers/lists';
 import {
   confirmationStateOf,
   proofs,
@@ -135,7 +135,7 @@ function failuresOf(situation: Situation, runs: readonly SituationRun[]): readon
     ...runs.flatMap((run) => run.crashes.map((crash) => ({ ...crash, run }))),
     ...runs.flatMap((run) => run.failures.map((failure) => ({ ...failure, run }))),
   ];
-  const defects = groupBy(occurrences, ({ finding }) => defectOf(finding));
+  const defects = Map.groupBy(occurrences, ({ finding }) => defectOf(finding));
   const idAt = (i: number): string => (i === 0 ? id : `${id}-${i + 1}`);
   return [...defects.values()].map((group, i): CheckResult => {
     const example = group.find((candidate) => causeOf(candidate) === undefined) ?? group[0]!;

@@ -2,7 +2,7 @@
 import { findingKinds, findingOf } from '../../../models';
 import { groupDigits } from '../../../reports';
 import { largestOf } from '../../../reports/verdict/known/bounds';
-import { groupBy, sum } from '../../../src/base/helpers/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import { capitalized, listed, plural } from '../../../src/base/helpers/words';
 import type { ProvenFinding } from '../../stage';
 import { signatureOf, type Leak } from './leaks';
@@ -70,7 +70,7 @@ export function findingOfLeak({ sightings, requestSignatures, isWidespread }: Le
   const reached = sightings.filter(({ trip }) => isReached(trip));
   const shown = reached.length > 0 ? reached : sightings;
   const first = shown[0]!;
-  const byName = groupBy(
+  const byName = Map.groupBy(
     sightings.flatMap(({ allocations }) => allocations),
     ({ name }) => name,
   );
@@ -134,7 +134,7 @@ function describeAllocation(allocation: Allocation): string {
 
 function describeRequests(sightings: readonly Sighting[]): readonly string[] {
   if (sightings.length === 1) return [];
-  return [...groupBy(sightings, ({ trip }) => trip.what)].map(([what, own]) => {
+  return [...Map.groupBy(sightings, ({ trip }) => trip.what)].map(([what, own]) => {
     const ways = own.flatMap(({ trip }) => trip.way ?? []);
     return [`it leaks for each ${what}`, ...(ways.length > 0 ? [ways.join('; ')] : [])].join(': ');
   });

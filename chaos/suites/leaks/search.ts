@@ -5,7 +5,7 @@
  * Round trips are repeated in groups, and a group that changes a measurement is halved. A single
  * suspect then gets rounds that double in length, so that a growing map is enlarged in each.
  */
-import { groupBy, partition, sum } from '../../../src/base/helpers/lists';
+import { partition, sum } from '../../../src/base/helpers/lists';
 import { MIB } from '../../../src/base/helpers/sizes';
 import { Undecided } from '../../stage';
 import type { Amounts } from './meters';
@@ -93,7 +93,7 @@ export class LeakSearch {
       trips,
       ({ id, setting }) => !setting && leaking.includes(id),
     );
-    for (const group of [...groupsOf(others), ...groupBy(suspects, ({ id }) => id).values()])
+    for (const group of [...groupsOf(others), ...Map.groupBy(suspects, ({ id }) => id).values()])
       await this.examine(group, 1);
   }
 
@@ -288,14 +288,14 @@ function groupsOf(trips: readonly RoundTrip[]): readonly (readonly RoundTrip[])[
     total += count;
     return numbers.get(id);
   };
-  return [...groupBy(trips, groupOf).values()];
+  return [...Map.groupBy(trips, groupOf).values()];
 }
 
 /** Splits between calls first, then between their endings, and last between their ways. */
 function halvesOf(group: readonly RoundTrip[]): readonly (readonly RoundTrip[])[] {
   const keys = [(one: RoundTrip) => one.id, (one: RoundTrip) => one.what, (one: RoundTrip) => one];
   const parts = keys
-    .map((keyOf) => [...groupBy<unknown, RoundTrip>(group, keyOf).values()])
+    .map((keyOf) => [...Map.groupBy<unknown, RoundTrip>(group, keyOf).values()])
     .find(({ length }) => length > 1)!;
   const half = Math.ceil(parts.length / 2);
   return [parts.slice(0, half).flat(), parts.slice(half).flat()];

@@ -1,5 +1,5 @@
 /** Says where the growth of a round trip was allocated, and whether a proven leak explains it. */
-import { groupBy, sum } from '../../../src/base/helpers/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import { KIB } from '../../../src/base/helpers/sizes';
 import type { Amounts, Quantity, Role } from './meters';
 import { excessesOf, totalOf, type Change, type Round } from './rounds';
@@ -49,7 +49,7 @@ export function sightingsOf(
 ): readonly Sighting[] {
   const leaking = proven.flatMap(({ allocations }) => allocations.map(({ name }) => name));
   const last = rounds.at(-1)!;
-  return [...groupBy(grown, ({ role }) => role === 'proxy').values()].map((own) => {
+  return [...Map.groupBy(grown, ({ role }) => role === 'proxy').values()].map((own) => {
     // Leaked objects have a size, even if it is too small to prove the leak by itself.
     const hasObjects = (at: number): boolean =>
       own.some((one) => one.at === at && one.quantity === 'objects');
@@ -59,7 +59,7 @@ export function sightingsOf(
     for (const { quantity, growth } of changes)
       amounts[quantity] = Math.max(amounts[quantity] ?? 0, growth / last.count);
     const all = changes.flatMap((change) => allocationsOf(rounds, change, leaking));
-    const byName = groupBy(all.sort(byImportance), ({ name }) => name);
+    const byName = Map.groupBy(all.sort(byImportance), ({ name }) => name);
     return {
       trip: last.work[0]!.trip,
       roles: [...new Set(own.map(({ role }) => role))],

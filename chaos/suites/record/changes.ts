@@ -6,7 +6,6 @@
 import type { Finding } from '../../../models';
 import { withSteps } from '../../../reports';
 import type { Trial } from '../../../reports/result/changes';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
 import type { Compared } from '../../plans/triage/compareBuilds';
 import { trialOf, type Side } from '../../plans/triage/sides';
@@ -58,7 +57,7 @@ export function changesOf(decided: Same, mayDisclose: MayDisclose): readonly Cha
     direction === 'better' &&
     decided.some((one) => one.cause === cause && one.direction !== 'better');
   const open = decided.filter((one) => !isStillThere(one));
-  const groups = [...groupBy(open, ({ cause }) => cause).values()]
+  const groups = [...Map.groupBy(open, ({ cause }) => cause).values()]
     .filter((group) => group.some(({ compared }) => compared))
     .map(simplestFirst);
   const changes = withFieldsJoined(withCallsJoined(groups, decided))
@@ -74,11 +73,11 @@ export function isOfVersion({ fact, field }: Difference): boolean {
 
 /** Calls share an entry if their statuses or their effects have changed alike in one setting. */
 function withCallsJoined(groups: readonly Same[], decided: Same): readonly Same[] {
-  const confirmed = groupBy(
+  const confirmed = Map.groupBy(
     decided.filter(({ compared }) => compared),
     circumstanceOf,
   );
-  const joined = groupBy(groups, (group) => {
+  const joined = Map.groupBy(groups, (group) => {
     const { fact, before, field } = group[0]!;
     const { kind, conditions = [], seen } = fact;
     const circumstance = circumstanceOf(group[0]!);
@@ -114,7 +113,7 @@ function withFieldsJoined(groups: readonly Same[]): readonly Same[] {
         (host[0]!.direction === 'worse' || group[0]!.direction !== 'worse') &&
         group.every(({ fact }) => factsOf.get(host)!.has(fact)),
     )!;
-  const joined = groupBy(groups, (group) => (mayJoin(group) ? hostOf(group) : group));
+  const joined = Map.groupBy(groups, (group) => (mayJoin(group) ? hostOf(group) : group));
   return [...joined.values()].map((same) => same.flat());
 }
 

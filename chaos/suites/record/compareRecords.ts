@@ -7,7 +7,7 @@ import type { TestedStore } from '../../../reports/defects/upstream';
 import { isWithheld } from '../../../reports/verdict/vulnerability';
 import { isFailedRow } from '../../../reports/result/apiRows';
 import type { RecordSummary } from '../../../reports/result/changes';
-import { groupBy, sum } from '../../../src/base/helpers/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import { counted } from '../../../src/base/helpers/words';
 import {
   compareBuilds,
@@ -144,7 +144,7 @@ class RecordComparison {
     const decided = (await Promise.all(this.examinations.map(({ done }) => done))).flat();
     // Today's target is often tomorrow's baseline.
     if (isLive) for (const one of [target, baseline]) await saveCache(one, parts);
-    const skipped = [...groupBy(this.skipped, String)].map(([reason, { length }]) => ({
+    const skipped = [...Map.groupBy(this.skipped, String)].map(([reason, { length }]) => ({
       reason,
       count: length,
     }));

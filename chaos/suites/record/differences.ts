@@ -1,6 +1,5 @@
 /** Finds where two recordings of a part differ, and says which differences fail a run. */
 import { doubledIn } from '../../../reports/verdict/known/bounds';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { withoutCaller } from '../../stage/checks/crash';
 import {
   keyOf,
@@ -116,7 +115,7 @@ function inIncidents(
   old: StoredPart & Partial<Pick<Recording, 'incidents'>>,
   now: Recording,
 ): readonly Difference[] {
-  const incidents = groupBy([...now.incidents, ...(old.incidents ?? [])], crashLocationOf);
+  const incidents = Map.groupBy([...now.incidents, ...(old.incidents ?? [])], crashLocationOf);
   const present = now.incidents.flatMap(locationsOf);
   const gone = old.signatures.filter((signature) => !present.includes(signature));
   return [...new Set([...now.signatures, ...gone])].flatMap((signature): readonly Difference[] => {

@@ -3,7 +3,6 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { getOrInsert } from '../../../models/lookups';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { isInternalError } from '../../../src/base/helpers/internalError';
 import type { OpenedBuild, BuildOptions } from '../../plans/search/openBuild';
 import { stopReasonOf, Undecided, Unsupported, type MakeCluster } from '../../stage';
@@ -176,7 +175,7 @@ export async function forEachPart(
   untilIdle?: () => Promise<unknown>,
 ): Promise<void> {
   const length = Math.min(CLUSTERS_MAX, CLUSTERS_PER_CORE * cores) / clusterCount;
-  const groups = groupBy(parts, (part) => (part.isAlone ? part : part.isLeading));
+  const groups = Map.groupBy(parts, (part) => (part.isAlone ? part : part.isLeading));
   const long: Promise<void>[] = [];
   const runGroups = async (): Promise<void> => {
     for (const group of groups.values()) {

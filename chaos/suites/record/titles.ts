@@ -1,6 +1,5 @@
 /** Gives a change a short title. Its example has the values. */
 import type { ApiResult } from '../../../reports';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { capitalized, listed, plural } from '../../../src/base/helpers/words';
 import type { ActivityName } from '../../plans/format/ledgerSteps';
 import { activities } from '../../plans/ledger/activities';
@@ -122,7 +121,10 @@ export function mannerOf(group: Group): string {
 
 /** The title names the calls that have changed just as the first has. */
 function callTitle(group: Group): string {
-  const bySubject = [...groupBy(group, ({ fact }) => fact.subject)] as unknown as [string, Group][];
+  const bySubject = [...Map.groupBy(group, ({ fact }) => fact.subject)] as unknown as [
+    string,
+    Group,
+  ][];
   const [, first] = bySubject[0]!;
   const alike = bySubject.filter(([, own]) => predicateOf(own) === predicateOf(first));
   const names = alike.map(([name]) => name);

@@ -1,6 +1,5 @@
 /** Derives the forms of each call from the schema. Requests are in protobuf's JSON form. */
 import { canonicalJson } from '../../../models/oracle/canonicalJson';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { ScalarType, type DescField, type DescMessage } from '../../../src/api/schema';
 import { base64, samplesOf, type Value } from './samples';
 
@@ -156,5 +155,7 @@ export function formsOf(type: DescMessage): readonly Form[] {
     { kind: 'malformed', name: 'all fields sent empty', request: withEmptyFields(type, {}) },
     { kind: 'boundary', name: 'its empty fields sent', request: withEmptyFields(type, ordinary) },
   ];
-  return [...groupBy(forms, ({ request }) => canonical(request)).values()].map(([first]) => first!);
+  return [...Map.groupBy(forms, ({ request }) => canonical(request)).values()].map(
+    ([first]) => first!,
+  );
 }

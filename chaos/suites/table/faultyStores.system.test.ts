@@ -3,7 +3,6 @@
  * and each store that the schema generates changes a row, unless it is listed with a reason.
  */
 import { sampled } from '../../../properties/setup/sample';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { FIELD } from '../../cluster/targets/flaws';
 import { profileNames, type ProfileName } from '../../stage/workloads/profile';
 import {
@@ -108,7 +107,7 @@ describe('a generated store that is not listed with a reason', () => {
   });
 
   afterAll(() => {
-    const byKind = groupBy(generatedStores, ({ id }) => whyUnnoticed(id)?.kind ?? 'noticed');
+    const byKind = Map.groupBy(generatedStores, ({ id }) => whyUnnoticed(id)?.kind ?? 'noticed');
     console.log([...byKind].map(([kind, { length }]) => `${kind}: ${length}`).join('\n'));
   });
 });

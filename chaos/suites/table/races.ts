@@ -4,7 +4,6 @@
  * off a feature.
  */
 import { findingOf } from '../../../models';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { kinds } from '../../plans/format/kinds';
 import type { Incident } from '../../stage/supervisor';
 import { topicOf } from './mismatches';
@@ -59,7 +58,7 @@ export class Races {
   incidentsBeside(failed: readonly Entry[]): readonly Incident[] {
     const reported = failed.flatMap((entry) => this.formerNamesOf(entry));
     const open = this.raced.filter(([row]) => !reported.includes(signatureOfRow(row)));
-    const byField = groupBy(open, ([, outcome]) => fieldOf(outcome));
+    const byField = Map.groupBy(open, ([, outcome]) => fieldOf(outcome));
     return [...byField].map(([field, [first, ...others]]) => ({
       member: '',
       needsRestart: false,

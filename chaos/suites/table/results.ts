@@ -11,7 +11,6 @@ import {
   type CheckResult,
 } from '../../../reports';
 import { isFailedRow } from '../../../reports/result/apiRows';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { capitalized } from '../../../src/base/helpers/words';
 import { kinds } from '../../plans/format/kinds';
 import { numbered } from '../../plans/search/results';
@@ -161,7 +160,7 @@ export function resultsOfTable({ table, outcomes, incidents }: Validated): reado
   };
   const ofRows = [...outcomes].flatMap((one) => failureOfRow(...one, profile) ?? []);
   const all = withRacesJoined([...incidents, ...ofRows], outcomes);
-  const distinct = [...groupBy(all, ({ finding }) => finding.signature).values()];
+  const distinct = [...Map.groupBy(all, ({ finding }) => finding.signature).values()];
   const results = distinct.map(([first], i) => {
     const { finding, lines, script } = first!;
     return failed(numbered(behavioursCheck, i + 1), evidence, finding, {

@@ -13,7 +13,7 @@ export function clusterFileOf(store: string, directory: string): string {
     outfile: `${place}.cjs`,
     bundle: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     define: { __dirname: JSON.stringify(__dirname) },
   });
   const program = [process.execPath, `${place}.cjs`, store].map(shellWord).join(' ');

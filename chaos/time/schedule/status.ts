@@ -1,5 +1,5 @@
 /** Describes a run while it goes on: its time, and one line for each part. */
-import { groupBy, sum } from '../../../src/base/helpers/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import type { Job } from './job';
 import type { RunningJob } from './pace';
 
@@ -50,7 +50,7 @@ export class Status {
 
   describeParts(queue: readonly Job[]): readonly string[] {
     const all = [...this.ended, ...this.running.keys(), ...queue];
-    return [...groupBy(all, partOf)]
+    return [...Map.groupBy(all, partOf)]
       .map(([part, jobs]) => {
         const running = jobs.filter((job) => this.running.has(job));
         if (jobs.every((job) => this.ended.includes(job))) return `${part}: done`;

@@ -4,6 +4,6 @@ ARG REFERENCE=raft-crucible/reference:0.1.0
 FROM ${REFERENCE}
 # package.json lists both for development, which --omit=dev alone would leave out.
 RUN npm install --prefix /opt/raft-crucible --omit=dev --ignore-scripts --save-prod \
-    bullmq@6.7.0 ioredis@6.0.0 \
+    bullmq@6.9.14 ioredis@6.2.0 \
     && cd /opt/raft-crucible && node -e "require('bullmq'); require('ioredis')"
 CMD ["worker", "--help"]

@@ -1,6 +1,5 @@
 /** Detects lost and diverged data from the final reads, which a run makes on every member. */
 
-import { groupBy } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import { findingKinds } from '../../findingKinds';
 import type { RuleInput } from '../subject';
@@ -29,8 +28,8 @@ function finalViewsOf(subject: RuleInput): readonly ReadView[] {
 
 function lastAtEachMember(views: readonly ReadView[], key: string): readonly ReadView[] {
   const covering = views.filter((view) => coversKey(view, key));
-  return [...groupBy(covering, ({ operation }) => operation.member).values()].map((memberViews) =>
-    memberViews.at(-1)!,
+  return [...Map.groupBy(covering, ({ operation }) => operation.member).values()].map(
+    (memberViews) => memberViews.at(-1)!,
   );
 }
 
@@ -69,7 +68,7 @@ export function findDivergence(subject: RuleInput): SegmentDefect | undefined {
       return shown && lacksValue ? { ...shown, value: undefined } : shown;
     };
     const isAtOneRevision = new Set(lastViews.map(({ operation }) => operation.rev)).size === 1;
-    const sides = [...groupBy(lastViews, (view) => JSON.stringify(shownBy(view))).values()];
+    const sides = [...Map.groupBy(lastViews, (view) => JSON.stringify(shownBy(view))).values()];
     if (!isAtOneRevision || sides.length < 2) continue;
     const known = knownChangesOf(subject);
     const staleness = ([view]: readonly ReadView[]): number =>

@@ -6,7 +6,7 @@
  * doubtful source shows is left out.
  */
 
-import { addTo, groupBy } from '../../../src/base/helpers/lists';
+import { addTo } from '../../../src/base/helpers/lists';
 import { covers, type Operation } from '../../../src/history';
 import { countWhile } from '../../../src/base/helpers/countWhile';
 import { getOrInsert, highestBefore } from '../../lookups';
@@ -99,7 +99,7 @@ export class KnownChanges {
       ({ text, outcome }) => text === null && outcome !== 'rejected',
     );
     for (const write of deletions) addTo(this.deletionsByRev, write.operation.rev ?? 0, write);
-    for (const [key, writes] of groupBy(deletions, (write) =>
+    for (const [key, writes] of Map.groupBy(deletions, (write) =>
       write.end ? undefined : write.key,
     )) {
       this.deletions.set(key, new WritesByTime(writes));

@@ -1,6 +1,5 @@
 /** Explains failures by removing known watch, lease and lock defects, then checking again. */
 
-import { groupBy } from '../../../src/base/helpers/lists';
 import type {
   Operation,
   PutInput,
@@ -198,7 +197,7 @@ function withZeroTtl(operation: Operation): Operation {
 function withoutSharedLocks(subject: RuleInput): RuleInput {
   const keyIfShared = ([key, operations]: readonly [string | undefined, readonly Operation[]]) =>
     checkFencing(operations, subject.options.lock)[0]!.verdict === 'fail' ? [key] : [];
-  const shared = [...groupBy(subject.operations, ({ key }) => key)].flatMap(keyIfShared);
+  const shared = [...Map.groupBy(subject.operations, ({ key }) => key)].flatMap(keyIfShared);
   return withoutResponses(subject, ({ key }) => shared.includes(key));
 }
 

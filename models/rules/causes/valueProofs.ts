@@ -3,7 +3,6 @@
  * revisions, which may be the very thing that a store gets wrong, so each claim must pass here too.
  */
 import { countWhile } from '../../../src/base/helpers/countWhile';
-import { groupBy } from '../../../src/base/helpers/lists';
 import { covers, type Operation } from '../../../src/history';
 import { getOrInsert } from '../../lookups';
 import { precedes } from '../rule';
@@ -130,7 +129,7 @@ export class ValueProofs {
     return getOrInsert(this.untimely, write, () => {
       const seen = this.sightings.sightingsOf(write) ?? [];
       const events = seen.filter(({ source }) => source === 'log' || source === 'event');
-      const streams = [...groupBy(events, ({ watch }) => watch).values()];
+      const streams = [...Map.groupBy(events, ({ watch }) => watch).values()];
       const isDoubled = streams.some((all) => all.some(({ rev }) => rev !== all[0]!.rev));
       return isDoubled || (write.outcome === 'rejected' && seen.length > 0);
     });

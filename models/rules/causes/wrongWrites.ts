@@ -1,5 +1,4 @@
 /** Proves that a write did not take effect exactly once, at one revision. */
-import { groupBy } from '../../../src/base/helpers/lists';
 import type { Operation, TxnInput } from '../../../src/history';
 import { findingKinds } from '../../findingKinds';
 import { blame, indeterminate, opName } from '../rule';
@@ -51,7 +50,7 @@ export function findDoubledWrites(subject: RuleInput): SegmentDefect | undefined
     const changes = (sightings.sightingsOf(attempt) ?? []).filter(({ source }) =>
       subject.replay ? source === 'log' : source === 'event',
     );
-    const revs = [...groupBy(changes, ({ watch }) => watch).values()]
+    const revs = [...Map.groupBy(changes, ({ watch }) => watch).values()]
       .map((streamSightings) => [...new Set(streamSightings.map(({ rev }) => rev))])
       .find((revisions) => revisions.length > 1);
     if (revs === undefined || revs.some((rev) => hasOtherWriter(attempt, rev, subject))) continue;
@@ -64,7 +63,7 @@ export function findDoubledWrites(subject: RuleInput): SegmentDefect | undefined
   }
   if (proof === undefined) return undefined;
   const firstFreeId = subject.operations.reduce((highest, { id }) => Math.max(highest, id), 0) + 1;
-  const groups = [...groupBy(doubled, ({ operation }) => operation).values()];
+  const groups = [...Map.groupBy(doubled, ({ operation }) => operation).values()];
   const repeatedPuts = groups.map((attempts, i) => asPlainPuts(attempts, firstFreeId + i));
   const operations = [...subject.operations, ...repeatedPuts].sort((a, b) => a.call - b.call);
   const counts = { writes: groups.length };
@@ -96,7 +95,7 @@ const notAtomic = {
 export function findTornTransactions(subject: RuleInput): SegmentDefect | undefined {
   const { sightings } = knownChangesOf(subject);
   const done = sightings.attempts.filter(({ outcome }) => outcome === 'done');
-  const byOperation = groupBy(done, ({ operation }) => operation);
+  const byOperation = Map.groupBy(done, ({ operation }) => operation);
   const loggedAt = (attempt: WriteAttempt): readonly number[] =>
     (sightings.sightingsOf(attempt) ?? []).flatMap(({ source, rev }) =>
       source === 'log' ? rev : [],

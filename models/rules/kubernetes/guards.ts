@@ -6,7 +6,6 @@
  * failure branch, its header must have a revision at which the object had already changed.
  */
 
-import { groupBy } from '../../../src/base/helpers/lists';
 import type { TxnInput, TxnOutput } from '../../../src/history';
 import { causeOfKind, type FindingKind } from '../../check';
 import { isCurrentGet } from '../rangeOptions';
@@ -55,7 +54,7 @@ export function checkGuards(ledger: ObjectLedger): RuleResult {
     return guard !== undefined && outcome !== 'unknown';
   });
   const winners = new Map<string, ObjectWrite>();
-  const successes = groupBy(
+  const successes = Map.groupBy(
     guarded.filter(({ outcome }) => outcome === 'done'),
     identityOf,
   );

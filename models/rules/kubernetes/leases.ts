@@ -5,7 +5,7 @@
  * is two TTLs plus a tolerance, counted from the last fault.
  */
 
-import { firstResult, groupBy } from '../../../src/base/helpers/lists';
+import { firstResult } from '../../../src/base/helpers/lists';
 import type { LeaseGrantOutput, Operation, WatchLog } from '../../../src/history';
 import { CLOCK_DRIFT } from '../../etcd/lease';
 import { lifetimeMsMax, NANOSECONDS_PER_MS } from '../leases';
@@ -39,7 +39,7 @@ interface LeasedPut {
 
 export function checkObjectLeases(ledger: ObjectLedger, input: RuleInput): RuleResult {
   const granting = input.operations.filter((op) => op.f === 'leaseGrant' && op.outcome === 'ok');
-  const grants = groupBy(granting, ({ output }) => (output as LeaseGrantOutput).lease);
+  const grants = Map.groupBy(granting, ({ output }) => (output as LeaseGrantOutput).lease);
   const leased = ledger.writes.flatMap((write): readonly LeasedPut[] => {
     const { operation, lease, value, outcome } = write;
     if (value === null || lease === undefined || outcome !== 'done') return [];

@@ -1,6 +1,5 @@
 /** Checks that each page of a list is a snapshot, and that its pages contain each object once. */
 
-import { groupBy } from '../../../src/base/helpers/lists';
 import type { Operation } from '../../../src/history';
 import { causeOfKind } from '../../check';
 import {
@@ -76,7 +75,7 @@ function findRejectedStreams(operations: readonly Operation[]): Violation | unde
   const streams = operations.filter(({ f }) => f === 'rangeStream');
   if (streams.some(({ outcome, error }) => outcome === 'ok' || error?.startsWith('unimplemented')))
     return undefined;
-  const rejected = [...groupBy(operations, ({ process }) => process).values()].flatMap((own) =>
+  const rejected = [...Map.groupBy(operations, ({ process }) => process).values()].flatMap((own) =>
     own.filter(
       ({ f, error = '' }, i) =>
         f === 'rangeStream' && REJECTION.test(error) && own[i + 1]?.outcome === 'ok',

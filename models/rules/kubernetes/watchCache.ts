@@ -7,7 +7,7 @@
  * the previous value, which Kubernetes needs as the object of a deletion.
  */
 
-import { groupBy, sum } from '../../../src/base/helpers/lists';
+import { sum } from '../../../src/base/helpers/lists';
 import {
   covers,
   type Operation,
@@ -123,7 +123,7 @@ function problemsIn(rule: Rule, logs: readonly WatchLog[], check: WatchTest): re
   const all = logs.flatMap((log) =>
     [check(log)].flat().flatMap((problem) => (problem ? { log, problem } : [])),
   );
-  const byCause = groupBy(all, ({ problem }) => causeKeyOf(rule, problem));
+  const byCause = Map.groupBy(all, ({ problem }) => causeKeyOf(rule, problem));
   return [...byCause.values()].map(([first]) => {
     const { log, problem } = first!;
     const { why, responses, kind, traits, operations = [], lines = [] } = problem;
@@ -219,7 +219,7 @@ function findStaleList(log: WatchLog, list: ObjectView, ledger: ObjectLedger): P
 /** Returns a lookup of the list that a client made before it started a watch. */
 function listFinder({ views }: ObjectLedger): (log: WatchLog) => ObjectView | undefined {
   const lists = views.filter(({ end }) => end !== undefined);
-  const byStart = groupBy(lists, ({ revision, end }) => `${revision + 1} ${end}`);
+  const byStart = Map.groupBy(lists, ({ revision, end }) => `${revision + 1} ${end}`);
   return ({ request: { key, end, revision = 0 }, call = Infinity }) =>
     byStart
       .get(`${revision} ${end}`)

@@ -1,5 +1,4 @@
 /** Tells the user which entries of known.yaml have expired, match nothing, or are not needed. */
-import { groupBy } from '../../../src/base/helpers/lists';
 import { listed } from '../../../src/base/helpers/words';
 import type { PropertyResult } from '../../result/runReport';
 import {
@@ -79,7 +78,7 @@ function wideNotes(
     const match = wideMatchIn(own, today);
     return match ? { name: match.name, title: finding!.title } : [];
   });
-  return [...groupBy(accepted, ({ name }) => name)].map(([name, own]) => {
+  return [...Map.groupBy(accepted, ({ name }) => name)].map(([name, own]) => {
     const titles = [...new Set(own.map(({ title }) => `"${title}"`))];
     return (
       `warning: the known failure ${name} would also accept worse defects; narrow it with ` +

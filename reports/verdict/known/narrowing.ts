@@ -1,7 +1,6 @@
 /** Replaces the entries of known.yaml that accept more than the failures that a run has seen. */
 import { isMap, isScalar, isSeq, type Node } from 'yaml';
 
-import { groupBy } from '../../../src/base/helpers/lists';
 import { listed } from '../../../src/base/helpers/words';
 import { separateCauses } from '../diagnose';
 import {
@@ -43,9 +42,9 @@ export function narrowed(text: string, runs: readonly MarkableReport[], today: s
   const added: KnownFailure[] = [];
   const messages: string[] = [];
   const keyOf = ({ entry, name }: Use): string => `${entries.indexOf(entry)} ${name}`;
-  for (const own of groupBy(uses, keyOf).values()) {
+  for (const own of Map.groupBy(uses, keyOf).values()) {
     const { entry, name } = own[0]!;
-    const byName = groupBy(
+    const byName = Map.groupBy(
       own.flatMap(({ narrow }) => narrow ?? []),
       ({ finding }) => finding,
     );

@@ -1,5 +1,4 @@
 /** Renders the checks of a run, collapsed by verdict, and the reasons of an inconclusive run. */
-import { groupBy } from '../../../src/base/helpers/lists';
 import { capitalized, counted, truncate } from '../../../src/base/helpers/words';
 import type { RootCause } from '../../verdict/diagnose';
 import {
@@ -31,7 +30,7 @@ function matrices(properties: readonly PropertyResult[]): Content {
     const state = group === 'fail' ? 'new' : group;
     return { property, state, label: groupLabels[group], href: linkTo(anchorOf(property)) };
   };
-  const targets = [...groupBy(properties, ({ target }) => target)];
+  const targets = [...Map.groupBy(properties, ({ target }) => target)];
   return targets.map(([target = 'all targets', results]) => [
     targets.length > 1 && tag('h3', target),
     checkMatrix(results.map(entryOf)),
@@ -82,7 +81,7 @@ export function checksSection(report: RunReport, causes: readonly RootCause[]): 
 export function reasonsSection(properties: readonly PropertyResult[]): Markup | undefined {
   const inconclusive = properties.filter((property) => stateOf(property) === 'unknown');
   if (inconclusive.length === 0 || overallVerdict(properties) === 'fail') return undefined;
-  const groups = [...groupBy(inconclusive, ({ reason = '' }) => reason)];
+  const groups = [...Map.groupBy(inconclusive, ({ reason = '' }) => reason)];
   const entries = groups.slice(0, REASONS_SHOWN_MAX).map(([reason, [first, ...others]]) => {
     const more = others.length === 0 ? '' : ` and ${counted(others.length, 'other check')}`;
     const link = tag('a', first!.title, { href: linkTo(`property-${first!.id}`) });

@@ -6,7 +6,6 @@
  * to one cut, and so do new lengths and new blocks. With `posix`, writes tear at sectors, and only
  * changes of one name or file are ordered.
  */
-import { groupBy } from '../helpers/lists';
 import { counted, listed } from '../helpers/words';
 import { changedBy, changeOf, fileOf, type CrashState, type DiskModel } from './crashState';
 
@@ -119,7 +118,7 @@ function unitsOf<I extends Inode>(change: Change<I>, model: DiskModel): readonly
 
 function atRiskByLabel(units: readonly Unit[], model: DiskModel) {
   const atRisk = units.filter(({ change }) => isAtRisk(change, model));
-  return groupBy(atRisk, ({ change }) => change.label);
+  return Map.groupBy(atRisk, ({ change }) => change.label);
 }
 
 /** Marks the units that cannot survive without an earlier one that is lost. */
@@ -189,7 +188,7 @@ export function describeUnits(units: readonly Unit[], model: DiskModel): string 
   for (const [label, group] of groups) {
     const isWrite = group.every(({ change }) => change.type === 'write');
     const noun = !isWrite ? 'change' : model === 'posix' ? 'sector' : 'page';
-    for (const [lost, { length }] of groupBy(group, lostLabelOf)) {
+    for (const [lost, { length }] of Map.groupBy(group, lostLabelOf)) {
       const share = group.length > 1 ? ` (${length} of ${counted(group.length, noun)})` : '';
       parts[lost ? 'lost' : 'survived'].push((lost ?? label).replace(':', ' ') + share);
     }

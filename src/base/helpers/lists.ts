@@ -1,20 +1,10 @@
-/** List helpers that the oldest supported Node version does not provide. */
+/** List helpers that JavaScript does not provide. */
 
 /** Appends an item to the list stored under `key`, creating the list if needed. */
 export function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
   const list = lists.get(key);
   if (list === undefined) lists.set(key, [item]);
   else list.push(item);
-}
-
-/** Groups items by key, preserving the order of keys and of the items in each group. */
-export function groupBy<Key, Item>(
-  items: Iterable<Item>,
-  keyOf: (item: Item) => Key,
-): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) addTo(groups, keyOf(item), item);
-  return groups;
 }
 
 export function sum(values: Iterable<number>): number {

@@ -2,8 +2,8 @@
  * Reports this thread's heap usage and limit, for the checker's memory budget.
  *
  * A process dies when its old generation is full, but V8 reports one limit for both generations.
- * The young share (48 MiB in Node 20 and 22, 192 in 24, 96 in 26) can dominate a small heap, so the
- * old limit is derived from the flags. Young objects count as used, as all may be promoted.
+ * The young share (96 MiB in Node 26) can dominate a small heap, so the old limit is derived from
+ * the flags. Young objects count as used, as all may be promoted.
  */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';

@@ -29,7 +29,7 @@ export function realPathOf(file: string): string {
   return isDangling ? realPathOf(resolve(realpathSync(dirname(file)), readlinkSync(file))) : file;
 }
 
-const allowMissing = { throwIfNoEntry: false };
+const allowMissing = { throwIfNoEntry: false } as const;
 
 /** With `flush`, a power failure leaves the old or the new content too. */
 export function writeAtomically(

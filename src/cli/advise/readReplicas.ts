@@ -1,5 +1,4 @@
 /** Reads what the comparison of members needs. Only a sign of trouble justifies costly reads. */
-import { groupBy } from '../../base/helpers/lists';
 import {
   agreementOf,
   clustersOf,
@@ -131,7 +130,7 @@ async function askEndpoints(
 /** Returns one view for each member that responded, since a load balancer leads to several. */
 function viewsOf({ url, statuses, members }: Responses): readonly MemberView[] {
   const answers = statuses.filter((outcome) => outcome.type === 'ok');
-  const byMember = groupBy(answers, ({ clusterId, memberId }) => `${clusterId} ${memberId}`);
+  const byMember = Map.groupBy(answers, ({ clusterId, memberId }) => `${clusterId} ${memberId}`);
   return [...byMember.values()].map((own) => {
     const { clusterId, memberId, revision, value } = own.at(-1)!;
     const indexIn = (status: StatusOutcome | undefined): number | undefined =>

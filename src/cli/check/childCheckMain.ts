@@ -14,7 +14,7 @@ async function run({ paths, options, stderr }: ChildTask): Promise<void> {
   const beforePage: typeof io.beforePage = (verdict) => send({ verdict });
   const resolved = await resolveOptions(paths, options);
   await send({ result: await checkInput(paths, resolved, options, { ...io, beforePage }) });
-  process.disconnect();
+  process.disconnect!();
 }
 
 watchOutput();

@@ -2,7 +2,6 @@
 import type { Command } from 'commander';
 import { preloadCached } from '../../base/runtime/command/compileCache';
 import { requireMemberProcesses } from '../platform';
-import { optimizeLater } from '../../base/runtime/optimizeLater';
 
 export interface CommandEntry {
   readonly name: string;
@@ -51,8 +50,6 @@ function preloadMember(): string {
 
 /** Builds a command with the function `NAMECommand` of the file `NAME.ts` in this folder. */
 function load(name: string): Command {
-  // Set V8's optimizer flags before the command's modules load, so that they apply to all.
-  if (name === 'check') optimizeLater();
   const path = name === 'serve' ? preloadMember() : `./${name}`;
   // oxlint-disable-next-line typescript/no-require-imports -- loaded lazily, on purpose
   const command = (require(path) as Record<string, () => Command>)[`${name}Command`]!();

@@ -7,7 +7,6 @@ import { logVerbosity, setLogVerbosity } from '@grpc/grpc-js';
 import { type Command, InvalidArgumentError } from 'commander';
 import { paceCollector } from '../../base/runtime/collectorPace';
 import { inlineLess } from '../../base/runtime/inlining';
-import { optimizeLater } from '../../base/runtime/optimizeLater';
 import { resolveDriverOptions } from '../../reference/member/driverOptions';
 import { parseAutoCompaction } from '../../reference/server/maintenance/autoCompactor';
 import { ConfigError, parseCluster, parseUrls } from '../../reference/server/config/clusterConfig';
@@ -288,7 +287,6 @@ async function serve(options: ServeOptions): Promise<void> {
   saveCompileCache();
   // Set V8 flags only now: once one is set, Node stops using its cached compiled modules.
   inlineLess();
-  optimizeLater();
   const stopPacing = paceCollector(() => member.garbageAllowanceBytes);
   const reason = await untilStopped(member);
   if (reason === 'signal') await member.transferLeadership();

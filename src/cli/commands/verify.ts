@@ -124,17 +124,15 @@ const flags = {
 type VerifyOptions = OptionsOf<typeof flags>;
 
 export function verifyCommand(): Command {
-  return (
-    recordOptions(newCommand('verify', flags, helpSections, optionGroups))
-      .argument('[target]', 'the same as --target')
-      // Extra operands get their own error.
-      .allowExcessArguments()
-      .hook('preAction', (command) => {
-        command.args.forEach(rejectTestName);
-        settleTarget(command, command.args);
-      })
-      .action(verify)
-  );
+  return recordOptions(newCommand('verify', flags, helpSections, optionGroups))
+    .argument('[target]', 'the same as --target')
+    // Extra operands get their own error.
+    .allowExcessArguments()
+    .hook('preAction', (command) => {
+      command.args.forEach(rejectTestName);
+      settleTarget(command, command.args);
+    })
+    .action(verify);
 }
 
 /** Rejects the name of a test in place of the target, and shows how to run that test. */

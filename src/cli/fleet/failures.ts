@@ -9,7 +9,7 @@
  */
 import { currentName } from '../../../reports/defects/upstream';
 import type { FoundFailure, JobRecord } from './record';
-import { addTo, groupBy } from '../../base/helpers/lists';
+import { addTo } from '../../base/helpers/lists';
 
 export interface FailureGroup {
   /** Id of the group. It is stable, unless an older failure of the same group arrives later. */
@@ -90,7 +90,7 @@ function splitByTraits(failures: readonly Occurrence[]): readonly FailureBucket[
     // Sort the largest sets first, so that a failure joins the most specific set it contains.
     .sort((a, b) => b.length - a.length || compare(a.join('\n'), b.join('\n')));
   // Unshrunk failures join the group of the first shrunk one.
-  const groups = groupBy(failures, ({ traits = sets[0]! }) =>
+  const groups = Map.groupBy(failures, ({ traits = sets[0]! }) =>
     minimalSets.find((set) => isSubset(set, traits)),
   );
   return minimalSets.map((traits) => ({ traits, failures: groups.get(traits)! }));
@@ -98,7 +98,7 @@ function splitByTraits(failures: readonly Occurrence[]): readonly FailureBucket[
 
 /** Merges groups whose failures were bisected to the same build. */
 function joinByBuild(buckets: readonly FailureBucket[]): readonly FailureBucket[] {
-  const byBuild = groupBy(buckets, (bucket) => {
+  const byBuild = Map.groupBy(buckets, (bucket) => {
     const since = bucket.failures.find((occurrence) => occurrence.since !== undefined)?.since;
     // Do not merge on a build name that ends in "?": an earlier build may have the bug too.
     return since === undefined || since.endsWith('?') ? bucket : since;

@@ -5,7 +5,6 @@
  * A job that is taken twice enqueues the same successor, which counts once. An order continues as
  * long as one of its jobs is left, so no coordinator is needed.
  */
-import { groupBy } from '../../base/helpers/lists';
 import { abilityOf, jobAt, type Ability, type Job, type JobList, type Work } from './job';
 
 export interface JobOrder {
@@ -51,7 +50,7 @@ export function isOver({ until }: JobOrder, now: Date): boolean {
 /** Splits a request for jobs into one per queue, keeping the number of jobs of each kind. */
 export function ordersOf({ list, jobs, ...rest }: JobOrder): ReadonlyMap<Ability, JobOrder> {
   const orders = new Map<Ability, JobOrder>();
-  for (const [queueName, works] of groupBy(list.works, abilityOf)) {
+  for (const [queueName, works] of Map.groupBy(list.works, abilityOf)) {
     const part = { ...rest, list: { ...list, works } };
     const jobCount = jobs === undefined ? undefined : jobCountOf(works, list.works, jobs);
     if (jobCount !== 0)

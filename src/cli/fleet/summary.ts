@@ -1,7 +1,7 @@
 /** Summarizes a fleet's results for its page, its feed and `crucible fleet status`. */
 import { groupFailures, isFollowUp, type FailureGroup } from './failures';
 import type { JobRecord, JobVerdict, Measures } from './record';
-import { groupBy, sum } from '../../base/helpers/lists';
+import { sum } from '../../base/helpers/lists';
 
 export interface Day {
   /** The UTC date, such as `2030-01-31`. */
@@ -73,11 +73,14 @@ export function summarizeFleet(
 ): Summary {
   const nonCanaryJobs = records.filter((record) => record.kind !== 'canary');
   const originals = nonCanaryJobs.filter((record) => !isFollowUp(record));
-  const days = groupBy(originals, ({ at }) => at.slice(0, 10));
+  const days = Map.groupBy(originals, ({ at }) => at.slice(0, 10));
   const onClusters = originals.filter(({ kind }) => kind === 'chaos' || kind === 'verify');
-  const scenarios = groupBy(onClusters, ({ name, kind, target }) => `${name ?? kind}\n${target}`);
+  const scenarios = Map.groupBy(
+    onClusters,
+    ({ name, kind, target }) => `${name ?? kind}\n${target}`,
+  );
   const inconclusive = records.filter(({ verdict }) => verdict === 'unknown');
-  const reasons = groupBy(inconclusive, ({ reason = 'no reason' }) => reason);
+  const reasons = Map.groupBy(inconclusive, ({ reason = 'no reason' }) => reason);
   const allFailures = records.flatMap(({ failures = [] }) => failures);
   return {
     at: now.toISOString(),

@@ -4,7 +4,6 @@
  * Invariant: a member is named only if a majority of all voters agree with each other, and not with
  * it. The CORRUPT alarm is no evidence of that: a corrupt leader raises it on healthy followers.
  */
-import { groupBy } from '../../base/helpers/lists';
 import { amountText, countText } from './text';
 
 /**
@@ -69,7 +68,7 @@ export function agreementOf({ all, listed }: Replicas): Agreement {
   const voters = all.filter(({ id }) => voterIds.includes(id));
   const stateOf = ({ late, keys, hash }: Replica): string =>
     JSON.stringify([late.revision, keys, hash]);
-  const groups = [...groupBy(voters, stateOf).values()];
+  const groups = [...Map.groupBy(voters, stateOf).values()];
   const majority = groups.find((group) => 2 * group.length > voterIds.length) ?? [];
   const isOutlier = (one: Replica): boolean =>
     majority.length > 0 && majority.every((other) => differ(one, other));

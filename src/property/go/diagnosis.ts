@@ -1,6 +1,5 @@
 /** Describes the nodes after a failure: their last errors, and where their goroutines wait. */
 
-import { groupBy } from '../../base/helpers/lists';
 import { counted, shortened } from '../../base/helpers/words';
 import type { GoCluster } from './cluster';
 
@@ -32,11 +31,11 @@ function goroutineLines({ nodes }: GoCluster): readonly string[] {
   // A stack that differs between the nodes, or piles up on one, is the most likely to be the cause.
   const isEverywhere = (group: readonly { readonly id: number }[]): boolean =>
     group.length === nodes.length && new Set(group.map(({ id }) => id)).size === nodes.length;
-  const groups = [...groupBy(goroutines, ({ stack }) => stack)].sort(
+  const groups = [...Map.groupBy(goroutines, ({ stack }) => stack)].sort(
     ([, a], [, b]) => Number(isEverywhere(a)) - Number(isEverywhere(b)),
   );
   const lines = groups.slice(0, STACKS_MAX).map(([stack, group]) => {
-    const counts = [...groupBy(group, ({ id }) => id)].map(
+    const counts = [...Map.groupBy(group, ({ id }) => id)].map(
       ([id, { length }]) => `${length} on node ${id}`,
     );
     return `    ${counts.join(', ')}: ${stack}`;

@@ -11,7 +11,6 @@ import {
 } from '../../base/disk/changes';
 import { drawLosses, type DiskModel, type Random } from '../../base/disk/crashState';
 import { undoData, type FileToUndo } from '../../base/disk/undoData';
-import { groupBy } from '../../base/helpers/lists';
 
 const UNSYNCED_BYTES_MAX = 2 ** 27;
 /** The share of crashes in which only the process dies, so that the kernel keeps all data. */
@@ -136,7 +135,7 @@ export class Disk {
     const unsynced = log.unsynced(model);
     const isKill = !this.model || unsynced.size === 0 || choices.chance(KILL_PROBABILITY);
     const units = decide(log.all, { model, losses: isKill ? [] : drawLosses(unsynced, choices) });
-    const byFile = groupBy(units.toReversed(), ({ change }) =>
+    const byFile = Map.groupBy(units.toReversed(), ({ change }) =>
       change.type === 'name' ? undefined : change.inode,
     );
     for (const [inode, newestFirst] of byFile)

@@ -36,7 +36,7 @@ export function queryPeer(
       signal?.removeEventListener('abort', onAbort);
       fail('the peer closed the connection');
     });
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       try {
         parser.push(chunk, (frame) => {
           resolve(frame.slice());

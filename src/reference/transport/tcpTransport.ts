@@ -341,7 +341,7 @@ export class TcpTransport implements Transport {
     // Close a silent connection; a live peer pings three times per idle timeout.
     socket.setTimeout(this.linkOptions.idleTimeoutMs, () => socket.destroy());
     const parser = new FrameParser(HANDSHAKE_BYTES_MAX);
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       if (from !== undefined) this.countReceived(from, chunk.length);
       try {
         parser.push(chunk, (frame) => {

@@ -23,7 +23,7 @@ import { catalogue } from '../../../models/rules/catalogue';
 import { checkSingleKeys } from '../../../models/rules/singleKeys';
 import { ruleInputOf } from '../../../models/rules/subject';
 import { models, registeredModels } from '../..';
-import { groupBy, sum } from '../../base/helpers/lists';
+import { sum } from '../../base/helpers/lists';
 import { capitalized } from '../../base/helpers/words';
 import {
   declarationOf,
@@ -212,7 +212,7 @@ function capabilityTable(): string {
   const restricted = membersOf('chaos/cluster/targets/target.ts', 'capabilities').filter(
     optionalDocOf,
   );
-  const rows = [...groupBy(restricted, docOf)].map(([doc, group]) => [
+  const rows = [...Map.groupBy(restricted, docOf)].map(([doc, group]) => [
     codeList(group.map(nameOf)),
     doc,
   ]);

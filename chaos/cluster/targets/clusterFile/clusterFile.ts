@@ -10,7 +10,6 @@ import { delimiter, dirname, join, resolve } from 'node:path';
 
 import { parseDocument, Scalar, visit } from 'yaml';
 
-import { groupBy } from '../../../../src/base/helpers/lists';
 import type { TlsOptions } from '../../../../src/etcd/client';
 import { noteCredentials, noteVariables } from '../../../../src/base/runtime/secrets';
 import { readText } from '../../../../src/base/runtime/textFile';
@@ -230,7 +229,7 @@ function parseAsTyped(text: string): unknown {
       if (!isEmptyField) node.value = node.source ?? node.value;
     },
     Map(position, { flow, items, range }) {
-      const byKey = groupBy(items, ({ key }) => String(key));
+      const byKey = Map.groupBy(items, ({ key }) => String(key));
       const [twice] = [...byKey].find(([, pairs]) => pairs.length > 1) ?? [];
       if (twice !== undefined) throw new Error(`keys must be unique, but "${twice}" occurs twice`);
       const isPlaceholder = flow === true && items.length === 1 && items[0]!.value === null;

@@ -4,7 +4,6 @@
  */
 import * as fs from 'node:fs';
 
-import { groupBy } from '../../../../src/base/helpers/lists';
 import {
   isSamePlace,
   type Change,
@@ -43,7 +42,7 @@ export function explainsDirectory(
     const next = edits.slice(i + 1).find((other) => isSamePlace(edit, other));
     return edit.after?.number === (next ? next.before?.number : inodeNumberAt(edit));
   };
-  const names = groupBy(entriesIn(Buffer.from(directory)), ([number]) => number);
+  const names = Map.groupBy(entriesIn(Buffer.from(directory)), ([number]) => number);
   const files = new Set(changes.flatMap((change) => (change.type === 'name' ? [] : change.inode)));
   const isInside = ({ descriptor, number }: OpenInode): boolean =>
     fs.fstatSync(descriptor).nlink === (names.get(number)?.length ?? 0);
@@ -85,7 +84,7 @@ function undoNames({ edits }: NameChange<OpenInode>, directory: string): void {
 }
 
 export function undo(units: readonly Unit<OpenInode>[], directory: string): void {
-  const byInode = groupBy(units.toReversed(), ({ change }) =>
+  const byInode = Map.groupBy(units.toReversed(), ({ change }) =>
     change.type === 'name' ? undefined : change.inode,
   );
   for (const [inode, own] of byInode) {

@@ -85,7 +85,9 @@ it('frames are the same however the stream is cut into chunks', () => {
 it('a receiver gets the bytes of exactly the messages that were delivered', async () => {
   const received: Buffer[] = [];
   const member = createServer((socket) => {
-    socket.once('data', () => socket.write('accepted')).on('data', (chunk) => received.push(chunk));
+    socket
+      .once('data', () => socket.write('accepted'))
+      .on('data', (chunk: Buffer) => received.push(chunk));
   });
   await once(member.listen(0, '127.0.0.1'), 'listening');
   const proxies = new MessageProxies();

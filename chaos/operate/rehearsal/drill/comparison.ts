@@ -8,7 +8,7 @@
  * Invariant: no result contains a key. A prefix is shown only if it names a kind of Kubernetes.
  */
 import { inconclusive, skipped, type CheckResult } from '../../../../reports';
-import { groupBy, sum } from '../../../../src/base/helpers/lists';
+import { sum } from '../../../../src/base/helpers/lists';
 import { listed } from '../../../../src/base/helpers/words';
 import { amountText, countText } from '../../../../src/etcd/advice';
 import { decided } from '../../../suites/harness/scenario';
@@ -58,7 +58,7 @@ const KINDS_SHOWN = 3;
 const isLost = (had: number, left: number): boolean => had >= KIND_KEYS_MIN && 10 * left < had;
 
 function byKind(entries: Iterable<Entry>): ReadonlyMap<string, readonly Entry[]> {
-  return groupBy(entries, ([key]) => kindOf(key) ?? '');
+  return Map.groupBy(entries, ([key]) => kindOf(key) ?? '');
 }
 
 /** Keys with a lease come and go, so their number says nothing. */
@@ -171,7 +171,7 @@ type Absence = Readonly<Record<'loss' | 'warning', string | false>>;
 /** The keys of these kinds are newer than the backup. That is a loss only if they were deleted. */
 function absentFromBackup(backup: BackupContents, live: LiveSample): Absence {
   const saved = byKind(backup.keys);
-  const deleted = groupBy(backup.deleted, kindOf);
+  const deleted = Map.groupBy(backup.deleted, kindOf);
   const [lost, added]: [string[], string[]] = [[], []];
   for (const [kind, entries] of lastingKinds(live.keys)) {
     const count = Math.max(entries.length, live.counts.get(kind) ?? 0);

@@ -13,7 +13,6 @@
 import { crc32 } from 'node:zlib';
 
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
-import { groupBy } from '../../../../src/base/helpers/lists';
 import { leavesOf, mapFields } from '../../../../src/history';
 import {
   isOpaque,
@@ -414,5 +413,5 @@ function keyOf({ state: { kv, rules, passwords, alarms, ttls }, pending }: Candi
 
 function distinct<T>(items: readonly T[], keyOfItem: (item: T) => string): T[] {
   if (items.length === 1) return [...items];
-  return [...groupBy(items, keyOfItem).values()].map(([first]) => first!);
+  return [...Map.groupBy(items, keyOfItem).values()].map(([first]) => first!);
 }

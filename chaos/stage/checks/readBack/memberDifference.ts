@@ -1,6 +1,5 @@
 /** Lists the keys on which members differ, since a hash only shows that they do. */
 import { crc32 } from 'node:zlib';
-import { groupBy } from '../../../../src/base/helpers/lists';
 import { counted } from '../../../../src/base/helpers/words';
 import { toBuffer } from '../../../../src/etcd/client';
 import type { EtcdKeyValue } from '../../../../src/history';
@@ -35,7 +34,7 @@ export interface MemberKeys {
 export function differingKeys(members: readonly MemberKeys[]): readonly string[] {
   const names = new Set(members.flatMap(({ keys }) => [...keys.keys()]));
   const lines = [...names].sort().flatMap((name) => {
-    const membersByValue = groupBy(members, ({ keys }) => keys.get(name) ?? 'nothing');
+    const membersByValue = Map.groupBy(members, ({ keys }) => keys.get(name) ?? 'nothing');
     if (membersByValue.size < 2) return [];
     const parts = [...membersByValue].map(([value, holders]) => {
       const subject = holders.map(({ member }) => member).join(' and ');

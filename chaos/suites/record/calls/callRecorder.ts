@@ -5,7 +5,7 @@
  * or an election, the other calls go to a new cluster.
  */
 import { findingKinds, findingOf } from '../../../../models';
-import { groupBy, inChunks } from '../../../../src/base/helpers/lists';
+import { inChunks } from '../../../../src/base/helpers/lists';
 import { MachineBusy } from '../../../time/clock';
 import { keyOf, type Fact, type PartContext, type Recording } from '../facts';
 import { seenIn } from '../../sampleCalls/observe';
@@ -72,7 +72,7 @@ export class CallRecorder {
       await this.recordTogether(calls.filter(isHarmless), setting);
     for (const [calls, setting] of rounds) {
       const writes = calls.filter((call) => !isHarmless(call));
-      for (const same of groupBy(writes, ({ rpc }) => rpc).values())
+      for (const same of Map.groupBy(writes, ({ rpc }) => rpc).values())
         await this.recordWrites(same, setting);
     }
   }

@@ -1,7 +1,7 @@
 /** Records the calls of a plan. A request that overlaps another, or meets a fault, is left out. */
 import { ROOT_ROLE } from '../../../../models/etcd/permissions';
 import type { WatchResponse } from '../../../../src/api';
-import { groupBy, sum } from '../../../../src/base/helpers/lists';
+import { sum } from '../../../../src/base/helpers/lists';
 import { collectingTap, type WireCall } from '../../../../src/etcd/client/wireTap';
 import { hasFault, requestOf, type Plan } from '../../../plans/format/plan';
 import { mayWrite } from '../../../plans/execute/checking/expected';
@@ -64,7 +64,7 @@ export class PlanRecorder implements Observer {
       if (hasCrashed && (isWatch || isDisturbed(call) || stepCount === this.stepCount)) return [];
       return (isWatch ? watchesOf(call) : [call]).map((one) => this.factOf({ ...sent, call: one }));
     });
-    const numbered = [...groupBy(facts, keyOf).values()].flatMap((same) =>
+    const numbered = [...Map.groupBy(facts, keyOf).values()].flatMap((same) =>
       same.map((fact, i) => (i === 0 ? fact : { ...fact, form: `number ${i + 1}` })),
     );
     return numbered.sort((a, b) => a.step!.plan.steps.length - b.step!.plan.steps.length);
@@ -102,7 +102,7 @@ function watchesOf(call: WireCall): readonly WireCall[] {
   const messages = (call.messages as readonly WatchResponse[]).filter(
     ({ created, canceled, watchId }) => created || canceled || watchId >= 0n,
   );
-  const watches = groupBy(messages, (one) => (one.created && one.canceled ? one : one.watchId));
+  const watches = Map.groupBy(messages, (one) => (one.created && one.canceled ? one : one.watchId));
   return watches.size === 0
     ? [call]
     : [...watches.values()].map((own) => ({ rpc: call.rpc, messages: own }));

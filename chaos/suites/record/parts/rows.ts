@@ -1,6 +1,5 @@
 /** Records the result of each row of the conformance table, and the responses that it got. */
 import type { ApiResult } from '../../../../reports';
-import { groupBy } from '../../../../src/base/helpers/lists';
 import type { ProfileName } from '../../../stage/workloads/profile';
 import type { Attempt } from '../../table/attempts';
 import type { Outcome } from '../../table/validation';
@@ -26,7 +25,7 @@ function responsesIn({ calls, prefix }: NonNullable<Outcome['wire']>): Seen {
   // The count of an open range includes the keys of other rows.
   const rewrite: Rewrite = (field, value) =>
     /revision$|^(?:lease|count)$/i.test(field) ? SET : withoutStems(value.replaceAll(prefix, ''));
-  const entries = [...groupBy(calls, ({ rpc }) => rpc)].map(([rpc, same]) => {
+  const entries = [...Map.groupBy(calls, ({ rpc }) => rpc)].map(([rpc, same]) => {
     // A row repeats a call while the store is unavailable.
     const texts = same
       .filter((call) => !isDisturbed(call) || call === same.at(-1))

@@ -1,5 +1,4 @@
 /** Joins two runs of a part into what a stored record keeps of it. */
-import { groupBy } from '../../../../src/base/helpers/lists';
 import { isSame } from '../differences';
 import {
   keyOf,
@@ -40,7 +39,7 @@ function mergedFact(same: readonly Fact[], earlier: StoredFact | undefined): Sto
 /** Marks the values in which the runs differ. `earlier` is the part that the result replaces. */
 export function mergedRuns(runs: readonly Recording[], earlier?: StoredPart): StoredPart {
   const facts = [
-    ...groupBy(
+    ...Map.groupBy(
       runs.flatMap((run) => [...run.facts.values()]),
       keyOf,
     ),

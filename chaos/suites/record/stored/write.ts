@@ -1,5 +1,5 @@
 /** Writes a record in the newest format. Each fact gets the base from which it differs least. */
-import { addTo, groupBy, inChunks } from '../../../../src/base/helpers/lists';
+import { addTo, inChunks } from '../../../../src/base/helpers/lists';
 import type { StoredFact, StoredRecord } from '../facts';
 import { EarlierFacts, formats, namedBases, type Base, type FactLine, type Texts } from './format';
 
@@ -19,7 +19,7 @@ class Writer {
   /** Returns the lines of the facts of one part that have the same conditions. */
   blockOf(facts: readonly Whole[]): readonly object[] {
     const { conditions: when } = facts[0]!;
-    const bySubject = groupBy(facts, ({ subject }) => subject);
+    const bySubject = Map.groupBy(facts, ({ subject }) => subject);
     const lines = joined([...bySubject.values()].flatMap((own) => this.linesOf(own)));
     this.settings.push(when);
     return [...(when.length > 0 ? [{ when }] : []), ...lines];
@@ -40,7 +40,9 @@ class Writer {
       return { form: fact.form, ...best };
     });
     const groups = [
-      ...groupBy(stated, ({ form, base, delta }) => JSON.stringify([!form, base, delta])).values(),
+      ...Map.groupBy(stated, ({ form, base, delta }) =>
+        JSON.stringify([!form, base, delta]),
+      ).values(),
     ];
     const [largest] = groups.filter(({ length }) => length > 1).sort((a, b) => b.length - a.length);
     return groups.flatMap((same): readonly FactLine[] => {
@@ -88,11 +90,13 @@ function joined(lines: readonly FactLine[]): readonly FactLine[] {
   const rankOf = ([, forms, base]: FactLine): number =>
     'othersOf' in forms ? 4 : Number(base === 'more') + (forms[0] === '' ? 0 : 2);
   const sorted = lines.toSorted((a, b) => rankOf(a) - rankOf(b));
-  return [...groupBy(sorted, ([, ...rest]) => JSON.stringify(rest)).values()].flatMap((same) => {
-    const [, ...rest] = same[0]!;
-    const subjects = same.flatMap(([own]) => own);
-    return inChunks(subjects, lengthsMax.subjects).map((chunk): FactLine => [chunk, ...rest]);
-  });
+  return [...Map.groupBy(sorted, ([, ...rest]) => JSON.stringify(rest)).values()].flatMap(
+    (same) => {
+      const [, ...rest] = same[0]!;
+      const subjects = same.flatMap(([own]) => own);
+      return inChunks(subjects, lengthsMax.subjects).map((chunk): FactLine => [chunk, ...rest]);
+    },
+  );
 }
 
 export function recordText(record: StoredRecord): string {
@@ -104,7 +108,7 @@ export function recordText(record: StoredRecord): string {
       .sort(
         (a, b) => a.conditions.length - b.conditions.length || Number(!b.form) - Number(!a.form),
       );
-    const blocks = groupBy(whole, ({ conditions }) => conditions.join('|'));
+    const blocks = Map.groupBy(whole, ({ conditions }) => conditions.join('|'));
     return [
       { part, signatures, sizes, failure, plan },
       ...[...blocks.values()].flatMap((one) => writer.blockOf(one)),

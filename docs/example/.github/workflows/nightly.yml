@@ -11,7 +11,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - run: npm install && npm run nightly
         env: { CRUCIBLE_OUT: failures, CRUCIBLE_NO_SKIP: '1' }
       - uses: actions/upload-artifact@v6

@@ -51,7 +51,7 @@ export interface BullMq {
   readonly Worker: new (name: string, processor: null, settings: object) => QueueReader;
 }
 
-const INSTALL = 'npm install bullmq@6.7.0 ioredis@6.0.0';
+const INSTALL = 'npm install bullmq@6.9.14 ioredis@6.2.0';
 
 /** Loads BullMQ. @throws UsageError with the install command if a package is missing. */
 export function loadBullMq(): BullMq {

@@ -45,7 +45,7 @@ describe('workers on one queue', () => {
     const options = {
       bundle: true,
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       packages: 'external',
     } as const;
     buildSync({ ...options, entryPoints, outfile: PROGRAM, logLevel: 'error' });

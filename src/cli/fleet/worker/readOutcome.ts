@@ -14,7 +14,6 @@ import { type FoundFailure, type JobRecord, type Measures, parseLine } from '../
 import { exitCodes } from '../../../base/runtime/command/exitCodes';
 import { loadFailure } from '../../../simulator/sweep/failure';
 import type { CommandResult } from './runCommand';
-import { groupBy } from '../../../base/helpers/lists';
 import { peakMemoryMiB } from '../../../../reports/result/runReport';
 
 export type JobOutcome = Pick<
@@ -91,7 +90,7 @@ function failureFromReplay(path: string, directory: string): FoundFailure {
 
 /** Counts the failures that were not shrunk, by invariant, keeping the first seed of each. */
 function countByInvariant(lines: readonly SimulatedLine[]): readonly FoundFailure[] {
-  return [...groupBy(lines, ({ violation }) => violation!.invariant)].map(([promise, all]) => {
+  return [...Map.groupBy(lines, ({ violation }) => violation!.invariant)].map(([promise, all]) => {
     const { seed = '', violation } = all[0]!;
     const title = violation!.sentence;
     return { promise, title, seed, repeat: repeatSeed(seed), times: all.length };

@@ -7,7 +7,6 @@
  * omit fields that an operation does not have.
  */
 
-import { groupBy } from '../../../base/helpers/lists';
 import { fieldStatsOf, type FieldStats } from './columns';
 import { durationFactor } from './durations';
 import {
@@ -116,7 +115,7 @@ function identifies(records: readonly Fields[], name: string, isEventBased: bool
   const ids = records.map((record) => record[name]);
   if (ids.includes('')) return false;
   // If every id occurs twice, the file may have two runs, which the reader must report.
-  const repeats = new Set([...groupBy(ids, (id) => id).values()].map(({ length }) => length));
+  const repeats = new Set([...Map.groupBy(ids, (id) => id).values()].map(({ length }) => length));
   return (
     isEventBased || (repeats.size === 1 && Math.max(...repeats) <= 2 && !ids.includes(undefined))
   );

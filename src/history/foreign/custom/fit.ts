@@ -3,7 +3,6 @@
  * mostly returns the latest value written to a key, whereas wrongly assigned fields rarely match.
  */
 
-import { groupBy } from '../../../base/helpers/lists';
 import { isMetadataField } from '../../normalize/fieldNames';
 import { isTransaction } from '../jepsen/independent';
 import { pathsIn } from './flattenRecords';
@@ -59,7 +58,7 @@ export function fitOf(operations: readonly Operation[]): Fit {
   const hasAppends = named.some(({ f }) => f === 'append');
   // A counter returns sums, so its reads say nothing about the fields.
   const hasSums = !named.some(({ f }) => f !== 'add' && (f === 'cas' || isWrite(f)));
-  for (const group of groupBy(named, ({ key }) => key).values()) {
+  for (const group of Map.groupBy(named, ({ key }) => key).values()) {
     const writes = group
       .map((one) => ({ ...one, texts: textsWrittenBy(one) }))
       .filter(({ outcome, texts }) => outcome !== 'fail' && texts.length > 0);

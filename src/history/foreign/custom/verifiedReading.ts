@@ -7,7 +7,6 @@
  * offer never names a field that was chosen only because it fits the data.
  */
 
-import { groupBy } from '../../../base/helpers/lists';
 import { listed } from '../../../base/helpers/words';
 import { HistoryError } from '../../errors';
 import { isMetadataField, type FieldRole } from '../../normalize/fieldNames';
@@ -104,7 +103,7 @@ function search(
   // Later rounds correct choices that were made while other roles were still wrong.
   for (const role of [...searchedRoles, ...searchedRoles, ...searchedRoles]) {
     // Variants of one pair of value fields must not crowd out the other pairs.
-    const pairs = groupBy(trials, ({ fields }) => `${fields.input} ${fields.output}`);
+    const pairs = Map.groupBy(trials, ({ fields }) => `${fields.input} ${fields.output}`);
     const leaders = [...pairs.values()].slice(0, EXTENDED_MAX).map(([first]) => first!);
     for (const trial of new Set([...trials.slice(0, EXTENDED_MAX), ...leaders])) {
       for (const proposal of proposalsFor(role, trial)) {

@@ -5,7 +5,6 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 
-import { groupBy } from '../../../../../src/base/helpers/lists';
 import {
   decide,
   isAtRisk,
@@ -80,7 +79,7 @@ export function findState(log: UndoLog, data: string, files: Files): CrashState 
     const appends = writes.filter(({ label }) => changeOf(label) === 'append');
     for (let kept = 0; kept <= appends.length; kept += 1) {
       const losses = [...cut, ...appends.slice(kept).map((one) => loss(one, 'length'))];
-      const byPage = groupBy(writes, (one) => (one as DataChange).pages[0]![0]);
+      const byPage = Map.groupBy(writes, (one) => (one as DataChange).pages[0]![0]);
       for (const [at, versions] of byPage) {
         const page = (bytes: Buffer) => bytes.subarray(at, at + PAGE_BYTES);
         const fits = (one: Loss) =>

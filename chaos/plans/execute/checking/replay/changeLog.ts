@@ -1,6 +1,5 @@
 /** Joins what several watches have delivered into one log of changes, which may have holes. */
 import type { OracleEvent } from '../../../../../models/oracle/naiveModel';
-import { groupBy } from '../../../../../src/base/helpers/lists';
 import type { RecordedWatch } from './recording';
 
 /** The events of one revision, as one watch has delivered them. */
@@ -19,7 +18,7 @@ interface Span {
 
 export function changesOf({ member, batches }: RecordedWatch): readonly Change[] {
   return batches.flatMap(({ events: all, atMs: seenMs }) =>
-    [...groupBy(all, ({ kv }) => kv.mod)].map(([revision, events]) => {
+    [...Map.groupBy(all, ({ kv }) => kv.mod)].map(([revision, events]) => {
       return { revision, events, member, seenMs };
     }),
   );

@@ -1,6 +1,5 @@
 /** Says from when on each lease may be gone, by the requests that clients have made for it. */
 import { CLOCK_DRIFT } from '../../../../../models/etcd/lease';
-import { groupBy } from '../../../../../src/base/helpers/lists';
 import { leavesOf, type OutputOf } from '../../../../../src/history';
 import { isEtcdRequest } from '../../../format/requestShapes';
 import { isIndeterminate, type Recorded } from './recording';
@@ -19,7 +18,7 @@ export class LeaseTimes {
   private readonly requestsByLease: ReadonlyMap<string | undefined, readonly Recorded[]>;
 
   constructor(exchanges: readonly Recorded[]) {
-    this.requestsByLease = groupBy(exchanges, ({ request }) =>
+    this.requestsByLease = Map.groupBy(exchanges, ({ request }) =>
       request.f.startsWith('lease') ? (request as { value: { lease?: string } }).value.lease : '',
     );
   }

@@ -64,19 +64,14 @@ function errorsOf(stderr: string): string {
 }
 
 function normalize(text: string): string {
-  return (
-    text
-      .replace(/(https?:\/\/)?127\.0\.0\.1:\d+/g, '<endpoint>')
-      .replace(
-        /("(?:cluster_id|member_id|raft_term|ClusterID|MemberID|RaftTerm)" ?: ?)\d+/g,
-        '$1<n>',
-      )
-      .replace(/("(?:ID|id|lease|Lease)" ?: ?)\d{10,}/g, '$1<id>')
-      .replace(/("ttl":)\d+/g, '$1<time>')
-      .replace(/\b[0-9a-f]{16}\b/g, '<id>')
-      .replace(/remaining\(\d+s\)/g, 'remaining(<time>)')
-      // etcd lists the keys of a lease in no particular order.
-      .replace(/keys\(\[(.*)\]\)/g, (_, keys: string) => `keys(${keys.split(' ').sort().join()})`)
-      .replace(/took = [\w.µ]+/g, 'took = <time>')
-  );
+  return text
+    .replace(/(https?:\/\/)?127\.0\.0\.1:\d+/g, '<endpoint>')
+    .replace(/("(?:cluster_id|member_id|raft_term|ClusterID|MemberID|RaftTerm)" ?: ?)\d+/g, '$1<n>')
+    .replace(/("(?:ID|id|lease|Lease)" ?: ?)\d{10,}/g, '$1<id>')
+    .replace(/("ttl":)\d+/g, '$1<time>')
+    .replace(/\b[0-9a-f]{16}\b/g, '<id>')
+    .replace(/remaining\(\d+s\)/g, 'remaining(<time>)')
+    // etcd lists the keys of a lease in no particular order.
+    .replace(/keys\(\[(.*)\]\)/g, (_, keys: string) => `keys(${keys.split(' ').sort().join()})`)
+    .replace(/took = [\w.µ]+/g, 'took = <time>');
 }
