@@ -59,8 +59,8 @@ describeWithGo('crucible simulate --node', (scratch) => {
   beyondSample(it)(
     "finds hashicorp/raft's snapshot loop",
     () => {
-      // The shard skips the 40 plans that pass before it.
-      const search = '--seed 2 --shard 41/50 --workers 1 --shrink-seconds 0.001';
+      // The test searches from the first plan, since new tools can change which plan fails.
+      const search = '--seed 2 --workers 1 --shrink-seconds 0.001';
       const { stdout } = simulate(`--node docs/go/hashicorp --env TRAILING_LOGS=0 ${search}`);
       expect(stdout).toMatch(/^ +endless exchange of messages: .*"install_snapshot"/m);
       const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
