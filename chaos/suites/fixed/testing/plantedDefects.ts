@@ -343,6 +343,14 @@ function pairPlant(name: string): Plant {
 const hidesKeys = (what: string, condition: string): Plant =>
   plant(what, view(`if (${condition}) given[0] = { ...given[0], key: 'none', rangeEnd: '' };`));
 
+/** The members share one list, since a slow follower may miss a leader, and would keep its keys. */
+const recordsLeaders = patchOf('server/assembly/memberTelemetry', 'MemberTelemetry')(
+  'leaderChanged',
+  "if (given[0]) appendFileSync(__filename + '.leaders', given[0] + ' ');",
+);
+const RECORDED_LEADERS =
+  "readFileSync(__filename + '.leaders', { encoding: 'utf8', flag: 'a+' }).match(/\\d+/g)";
+
 const basicPlants: Readonly<Record<string, Plant>> = {
   'keys-after-a-restart': ofKinds(
     ['data-after-a-restart'],
@@ -355,12 +363,8 @@ const basicPlants: Readonly<Record<string, Plant>> = {
   'keys-after-a-failover': steady(
     plant(
       'has no keys once another member leads',
-      backend(
-        'status',
-        `const { leader } = right.apply(this, given);
-        if (leader) (globalThis.leaders ??= new Set()).add(leader);`,
-      ),
-      ...hidesKeys('', 'globalThis.leaders?.size > 1').patches,
+      recordsLeaders,
+      ...hidesKeys('', `new Set(${RECORDED_LEADERS}).size > 1`).patches,
     ),
   ),
   'data-after-a-restart': hidesKeys('has no keys after a restart', 'isRestarted'),
