@@ -64,7 +64,8 @@ describeWithGo('crucible simulate --node', (scratch) => {
       const { stdout } = simulate(`--node docs/go/hashicorp --env TRAILING_LOGS=0 ${search}`);
       expect(stdout).toMatch(/^ +endless exchange of messages: .*"install_snapshot"/m);
       const trace = readFileSync(join(scratch, 'simulate-node-2', 'trace.txt'), 'utf8');
-      expect(trace).toMatch(/\d{3} x node \d .*installing snapshot/);
+      // The trace lists eight of the loop's nine steps, and the start of the loop decides which.
+      expect(trace).toMatch(/\d{3} x node \d .*(?:opening|installing) snapshot/);
       expect(trace).toMatch(/\d+ x \d to \d: install_snapshot {"raft":{.*"LastLogIndex"/);
     },
     900_000,
