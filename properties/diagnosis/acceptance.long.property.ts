@@ -16,7 +16,7 @@ const worstRankOf = (properties: readonly CheckResult[]) =>
   Math.min(...findingsOf(properties).map(({ harm }) => rankOf(harm)));
 
 function verdictAfterAccepting(accepted: readonly CheckResult[], later: readonly CheckResult[]) {
-  const known = findingsOf(accepted).map(({ entry }) => entry!);
+  const known = findingsOf(accepted).flatMap(({ entries }) => entries);
   return overallVerdict(decide({ properties: later, notes: [], target }, known, TODAY).properties);
 }
 

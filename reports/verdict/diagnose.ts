@@ -7,8 +7,7 @@
  */
 import type { Finding } from '../../models/check';
 import { bySeverity, findingKinds } from '../../models/findingKinds';
-import { largestOf } from './known/bounds';
-import { reasonFor, expiryDateFrom, joinedEntry, storedSignature } from './known/knownLines';
+import { reasonFor, expiryDateFrom, joinedEntries, storedSignature } from './known/knownLines';
 import { placeOf, checkIdOf, isFailedRestore, targetNameOf } from '../result/checkNames';
 import { stateOf, type PropertyResult } from '../result/runReport';
 import { failuresOf, type DiagnosisInput, type CheckFailure } from './failures';
@@ -138,9 +137,15 @@ function causeOf(
     target: targetNameOf(witness),
     also: crashes.map((crash) => storedSignature(crash.signature)),
     facts: roots.flatMap((one) => one.finding.facts ?? []),
-    size: largestOf([...roots, ...effects].map((one) => one.finding.size)),
-    allocations: roots.flatMap((one) => one.finding.leak?.allocations ?? []),
   };
+  const bounded = [
+    ...roots.map(({ finding: { size, leak } }) => ({
+      ...entry,
+      size,
+      allocations: leak?.allocations,
+    })),
+    ...effects.map(({ finding: { size } }) => ({ ...entry, size })),
+  ];
   const needsEntry = stateOf(witness) !== 'known' && !witness.expiry && !isFailedRestore(witness);
   return {
     // Scripts compare the keys of runs, so a key stays when the id of its issue is corrected.
@@ -161,7 +166,7 @@ function causeOf(
     isSentByKubernetes: measured.isSentByKubernetes === true || undefined,
     vulnerability,
     again: reproduceCommand(witness, witness.origin ?? run),
-    ...joinedEntry(needsEntry && entry.until ? [entry] : []),
+    ...joinedEntries(needsEntry && entry.until ? bounded : []),
     known: witness.known,
     places: [...new Set(properties.flatMap((result) => placeOf(result) ?? []))],
     witness,

@@ -20,7 +20,11 @@ const consequences = (['lost', 'incomplete', 'missing'] as const).map((kind) =>
 it('linked failures are one finding, whose entry names each of them', () => {
   const causes = diagnose(reportWith(...consequences, byKill, failure('other', 'stale')));
   expect(
-    causes.map(({ signature, symptoms, entry }) => [signature, symptoms.length, entry!.also]),
+    causes.map(({ signature, symptoms, entries }) => [
+      signature,
+      symptoms.length,
+      entries[0]!.also,
+    ]),
   ).toEqual([
     ['basic', 3, expect.arrayContaining(consequences.map(({ id }) => id))],
     ['other', 0, []],

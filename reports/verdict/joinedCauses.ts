@@ -3,7 +3,7 @@
  * conformance table. The link excuses nothing, so the entry for known.yaml names each of them.
  */
 import { placeOf } from '../result/checkNames';
-import { joinedEntry } from './known/knownLines';
+import { joinedEntries } from './known/knownLines';
 import type { RootCause } from './rootCause';
 
 const SHORT_STEPS_MAX = 4;
@@ -40,7 +40,7 @@ export function joinedCauses(all: readonly RootCause[]): readonly RootCause[] {
         ...leader.symptoms,
         ...others.flatMap((one) => [...one.properties, ...one.symptoms]),
       ],
-      ...joinedEntry([leader, ...others].flatMap(({ entry }) => entry ?? [])),
+      ...joinedEntries([leader, ...others].flatMap(({ entries }) => entries)),
     };
   });
 }

@@ -34,9 +34,9 @@ export interface RootCause {
   readonly vulnerability: PossibleVulnerability | undefined;
   /** The command that reproduces the defect by rerunning only the test that found it. */
   readonly again: string | undefined;
-  /** The entry that would accept it, unless it is excused or no new entry could do that. */
-  readonly entry: KnownFailure | undefined;
-  /** That entry as a line of known.yaml; empty without one. */
+  /** The entries that would accept it; none if it is excused, or if no new entry could do that. */
+  readonly entries: readonly KnownFailure[];
+  /** Those entries as lines of known.yaml. */
   readonly knownYaml: readonly string[];
   /** Says why the defect does not fail the run, if it does not. */
   readonly known: string | undefined;

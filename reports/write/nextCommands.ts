@@ -89,7 +89,7 @@ export function nextCommandLines(
     'See every check and finding in full':
       properties.some(({ verdict }) => verdict !== 'ok') && `${show} --rows`,
     'Accept these findings, so that only new ones fail a run':
-      failing.some(({ entry }) => entry) &&
+      failing.some(({ entries }) => entries.length > 0) &&
       !report.isInterrupted &&
       acceptance(report, failing, show, known?.path),
     ...(worst && reproduction(worst, directory)),

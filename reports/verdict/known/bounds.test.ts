@@ -4,6 +4,7 @@ import { findingKinds, findingOf, type Finding } from '../../../models';
 import { wrongGuard } from '../../../models/rules/singleKeys';
 import { overallVerdict } from '../../result/runReport';
 import { decide } from '../decide';
+import { diagnose } from '../diagnose';
 import { legacyFailure, reportWith } from '../testing';
 import { parseKnownFailures } from './knownFailures';
 import { updateKnown } from './knownUpdate';
@@ -65,6 +66,45 @@ it('the line of a release accepts a leak only up to twice its listed size', () =
     return overallVerdict(decide(run, known, TODAY).properties);
   };
   expect([verdictAt(430), verdictAt(49_000)]).toEqual(['ok', 'fail']);
+});
+
+describe('a known defect that leaks in the members, and far more in the proxy', () => {
+  const DEFECT = 'etcd:compacted-watches-are-kept';
+  const target = { name: 'etcd', version: '3.7.5', how: '', memberCount: 3 };
+  const inMember = leak(410, ['mvcc.watchableStore.watch'], 'compacted-watch');
+  const inProxy = {
+    ...leak(0, ['grpcproxy.newWatchBroadcasts'], 'compacted-watch@proxy'),
+    size: { bytes: 2_300, goroutines: 1 },
+  };
+  const etcdWith = (...findings: Finding[]) => ({ ...runWith(...findings), target, notes: [] });
+  const both = etcdWith(inMember, inProxy);
+
+  it('is one finding', () => {
+    expect(diagnose(both).map(({ signature }) => signature)).toEqual([DEFECT]);
+  });
+
+  describe.each([
+    ['an empty file', ''],
+    ['an entry without a size', `- { finding: ${DEFECT}, ${OWN} }\n`],
+  ])('once it is accepted in %s', (_, old) => {
+    const { text } = updateKnown(old, both, TODAY, false);
+    const decidedOn = (run: typeof both) => decide(run, parseKnownFailures(text), TODAY);
+
+    it('passes without a warning, and needs no further entry', () => {
+      const { properties, notes } = decidedOn(both);
+      expect([overallVerdict(properties), notes]).toEqual(['ok', []]);
+      expect(updateKnown(text, both, TODAY, false).text).toBe(text);
+    });
+
+    it.each([{ bytes: 4_100 }, { bytes: 410, goroutines: 1 }])(
+      'fails if a member keeps %j, although the proxy may',
+      (size) => {
+        const { properties, notes } = decidedOn(etcdWith({ ...inMember, size }, inProxy));
+        expect(overallVerdict(properties)).toBe('fail');
+        expect(notes).toEqual([expect.stringContaining('have grown from')]);
+      },
+    );
+  });
 });
 
 describe('an entry of an earlier version', () => {

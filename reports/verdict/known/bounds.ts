@@ -28,14 +28,23 @@ function boundOf({ size, release }: Bounds, name: string, signature: string): Si
   return signature.endsWith('@proxy') ? proxySize : (ofMember ?? proxySize);
 }
 
+/** Returns a function that allocates much of a leak, but that the entry does not list. */
+export function unlistedAllocation(
+  { allocations }: Bounds,
+  { leak }: Partial<Finding> = {},
+): string | undefined {
+  return leak?.mainAllocations.find((one) => allocations?.includes(one) === false);
+}
+
 /** Says how a finding exceeds the entry that has this `name` of it, if it does. */
 export function excessOver(
   entry: Bounds,
   name: string,
-  { size, leak, signature = '' }: Partial<Finding> = {},
+  finding: Partial<Finding> = {},
 ): string | undefined {
-  const foreign = leak?.mainAllocations.find((one) => entry.allocations?.includes(one) === false);
-  if (foreign !== undefined) return `it now allocates in ${foreign} too`;
+  const unlisted = unlistedAllocation(entry, finding);
+  if (unlisted !== undefined) return `it now allocates in ${unlisted} too`;
+  const { size, signature = '' } = finding;
   const bound = boundOf(entry, name, signature);
   const quantity = doubledIn(size, bound);
   return (
@@ -47,4 +56,19 @@ export function excessOver(
 export function largestOf(sizes: readonly (Size | undefined)[]): Size | undefined {
   const ascending = sizes.flatMap((size) => Object.entries(size ?? {})).sort((a, b) => a[1] - b[1]);
   return ascending.length === 0 ? undefined : Object.fromEntries(ascending);
+}
+
+/**
+ * Returns the bounds that together accept all of these. Leaks in different functions keep separate
+ * bounds, because the size of the larger one would let the smaller one grow unnoticed.
+ */
+export function joinedBounds(all: readonly Bounds[]): readonly Omit<Bounds, 'release'>[] {
+  const leaks = all.filter(({ allocations = [] }) => allocations.length > 0);
+  const others = all.filter((one) => !leaks.includes(one));
+  const byFunction = Map.groupBy(leaks, ({ allocations }) => allocations![0]);
+  const groups = leaks.length > 0 ? [...byFunction.values()] : [[]];
+  return groups.map((own) => ({
+    size: largestOf([...own, ...others].map(({ size }) => size)),
+    allocations: [...new Set(own.flatMap(({ allocations }) => allocations!))],
+  }));
 }

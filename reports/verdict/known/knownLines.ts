@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 
 import type { Finding, Size } from '../../../models/check';
 import { findingKinds } from '../../../models/findingKinds';
-import { largestOf } from './bounds';
+import { joinedBounds } from './bounds';
 
 /** An entry of known.yaml. It names a finding, a check or a release. A bare id may be either. */
 export interface KnownFailure {
@@ -88,14 +88,18 @@ export function yamlScalar(text: string): string {
   return /^\w(?:[\w./#+@:-]*\w)?$/.test(text) ? text : JSON.stringify(text);
 }
 
-/** Returns one entry that accepts all of these, under the name and the reason of the first. */
-export function joinedEntry(all: readonly KnownFailure[]) {
+/**
+ * Returns the entries that accept all of these, under the name and the reason of the first. That is
+ * a single entry, unless they have several leaks.
+ */
+export function joinedEntries(all: readonly KnownFailure[]) {
+  const [first] = all;
   const [, ...also] = new Set(all.flatMap((one) => [one.finding!, ...(one.also ?? [])]));
   const facts = [...new Set(all.flatMap((one) => one.facts ?? []))];
-  const size = largestOf(all.map((one) => one.size));
-  const allocations = [...new Set(all.flatMap((one) => one.allocations ?? []))];
-  const entry = all[0] && { ...all[0], also, facts, ...(size && { size, allocations }) };
-  return { entry, knownYaml: entry ? [knownLine(entry)] : [] };
+  const entries: readonly KnownFailure[] = first
+    ? joinedBounds(all).map((bounds) => ({ ...first, also, facts, ...bounds }))
+    : [];
+  return { entries, knownYaml: entries.map(knownLine) };
 }
 
 /** Returns each field of an entry as `name: value`. */

@@ -1,6 +1,7 @@
 /** Tells the user which entries of known.yaml have expired, match nothing, or are not needed. */
 import { listed } from '../../../src/base/helpers/words';
 import type { PropertyResult } from '../../result/runReport';
+import { unlistedAllocation } from './bounds';
 import {
   describeExpiry,
   isCurrent,
@@ -33,10 +34,7 @@ export function notesOn(
   const unseen = unused.flatMap((entry) => (whyUnmatchable(entry) ? [] : (entry.finding ?? [])));
   return [
     ...[...matches].flatMap(([result, own]) =>
-      // An entry that was exceeded needs no note once a later one accepts the new size.
-      own
-        .filter(({ excess }) => excess === undefined || !own.some(isFitting))
-        .flatMap((match) => noteOn(match, result, today) ?? []),
+      relevantTo(result, own).flatMap((match) => noteOn(match, result, today) ?? []),
     ),
     ...wideNotes(matches, today),
     ...unmatchableNotes(unused),
@@ -45,6 +43,15 @@ export function notesOn(
     ),
     ...(unseen[0] ? [`known failures not seen in this run: ${listed(unseen, LISTED_MAX)}`] : []),
   ];
+}
+
+/** An exceeded entry needs no note if another one accepts the result, or describes its leak. */
+function relevantTo({ finding }: PropertyResult, matches: readonly Match[]): readonly Match[] {
+  if (matches.some(isFitting)) return matches.filter(({ excess }) => excess === undefined);
+  const ofThisLeak = matches.filter(
+    ({ entry }) => unlistedAllocation(entry, finding) === undefined,
+  );
+  return ofThisLeak.length > 0 ? ofThisLeak : matches;
 }
 
 function noteOn(

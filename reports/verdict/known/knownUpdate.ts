@@ -63,10 +63,10 @@ function withFindings(
   }
   // An entry whose plans pass accepts nothing, and neither would a copy of it.
   const keyOf = (entry: KnownFailure): string => knownLine({ ...entry, reason: '', until: '' });
-  const entries = diagnose(decided).flatMap(({ entry }) =>
-    entry && !known.map(keyOf).includes(keyOf(entry)) ? entry : [],
-  );
-  messages.push(...entries.map(({ finding, reason }) => `added ${finding}: ${reason}`));
+  const entries = diagnose(decided)
+    .flatMap((cause) => cause.entries)
+    .filter((entry) => !known.map(keyOf).includes(keyOf(entry)));
+  messages.push(...new Set(entries.map(({ finding, reason }) => `added ${finding}: ${reason}`)));
   return withEntries(text, entries);
 }
 

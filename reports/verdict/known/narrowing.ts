@@ -11,7 +11,7 @@ import {
   type MarkableReport,
 } from './knownFailures';
 import { readKnownFile } from './knownFile';
-import { fieldsOf, joinedEntry, yamlScalar } from './knownLines';
+import { fieldsOf, joinedEntries, yamlScalar } from './knownLines';
 import { canonicalName } from './knownNames';
 
 export interface Narrowing {
@@ -48,7 +48,7 @@ export function narrowed(text: string, runs: readonly MarkableReport[], today: s
       own.flatMap(({ narrow }) => narrow ?? []),
       ({ finding }) => finding,
     );
-    const [first, ...others] = [...byName.values()].map((same) => joinedEntry(same).entry!);
+    const [first, ...others] = [...byName.values()].flatMap((same) => joinedEntries(same).entries);
     if (first === undefined) continue;
     const mayReplace = own.every(({ narrow }) => narrow !== undefined);
     const edit = mayReplace && editOf(text, items[entries.indexOf(entry)] as Node, name, first);
@@ -65,13 +65,15 @@ export function narrowed(text: string, runs: readonly MarkableReport[], today: s
 function usesIn(given: MarkableReport, known: readonly KnownFailure[], today: string): Use[] {
   const run = withoutKnownMarks({ ...given, startedAt: today });
   const matches = matchesIn(run, known);
-  return separateCauses(run).flatMap(({ properties, entry: own }) =>
-    properties.flatMap((result): Use | Use[] => {
+  return separateCauses(run).flatMap(({ properties, entries }) =>
+    properties.flatMap((result): Use[] => {
       const wide = wideMatchIn(matches.get(result)!, today);
-      if (wide === undefined || own === undefined)
+      if (wide === undefined || entries.length === 0)
         return matches.get(result)!.filter(({ isWide }) => !isWide);
-      const { reason, until = own.until, target } = wide.entry;
-      return { ...wide, narrow: { ...own, reason, until, target } };
+      return entries.map((own) => {
+        const { reason, until = own.until, target } = wide.entry;
+        return { ...wide, narrow: { ...own, reason, until, target } };
+      });
     }),
   );
 }

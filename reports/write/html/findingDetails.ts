@@ -44,7 +44,7 @@ export function findingMarkup(cause: RootCause, rows?: Readonly<Record<string, C
     ...(href && { security: tag('a', details['security'], { href }) }),
     ...rows,
     reproduce: again && copyable(pastable(again), 'the command'),
-    'known.yaml': knownYaml[0] && copyable(`${knownYaml[0]}\n`, 'the line for known.yaml'),
+    'known.yaml': knownYaml[0] && copyable(`${knownYaml.join('\n')}\n`, 'the line for known.yaml'),
   });
   const items = all.map(([label, content]) => content && [tag('dt', label), tag('dd', content)]);
   return tag('dl.diagnosis', items);
