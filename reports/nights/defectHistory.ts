@@ -1,8 +1,9 @@
 /**
  * Follows the defects of one target from night to night, by their names and never by their checks.
  *
- * A defect is new if no earlier night had it. A night that does not meet it proves nothing: only a
- * replay of its plan makes it fixed, and then it is new again if it returns.
+ * A defect is new if no earlier night had it, or if its size has more than doubled. A night that
+ * does not meet it proves nothing: only a replay of its plan makes it fixed, and then it is new
+ * again if it returns.
  */
 import { firstResult } from '../../src/base/helpers/lists';
 import type { Replay } from '../result/changes';
@@ -12,6 +13,7 @@ import { isOfOwnData } from '../result/drills';
 import { certainNamesOf, defectNamesIn, withoutFormer } from '../verdict/known/knownFailures';
 import type { PropertyResult } from '../result/runReport';
 import type { StoredRun } from '../result/storedRuns';
+import { OpenDefects } from './openDefects';
 
 /** Nightly results of a check, worst first. `broken` is a defect that an earlier night had. */
 export const nightStates = ['new', 'broken', 'unknown', 'known', 'ok', 'skipped'] as const;
@@ -46,7 +48,7 @@ export class DefectHistory {
       const names = defectNamesIn(run, certainNamesOf);
       for (const result of ofRun) this.names.set(result, names.get(result.property) ?? []);
     }
-    const open = new Set<string>();
+    const open = new OpenDefects();
     for (const [night, ofNight] of Map.groupBy(results, (result) => result.night))
       this.addNight(night, ofNight, open);
   }
@@ -78,10 +80,11 @@ export class DefectHistory {
     return this.records.get(night)?.fixed ?? [];
   }
 
-  /** `open` has the names of the defects that were seen before, and were not fixed since. */
-  private addNight(night: number, results: readonly NightResult[], open: Set<string>): void {
-    for (const result of results)
-      if (!this.names.get(result)!.some((name) => open.has(name))) this.firstSightings.add(result);
+  private addNight(night: number, results: readonly NightResult[], open: OpenDefects): void {
+    for (const result of results) {
+      const isOld = open.covers(this.names.get(result)!, result.property.finding);
+      if (!isOld) this.firstSightings.add(result);
+    }
     const failures = new Map(
       results.flatMap((one) => this.names.get(one)!.map((name) => [name, one] as const)),
     );
@@ -100,7 +103,13 @@ export class DefectHistory {
     this.records.set(night, { failures, tests: new Set(decided.map(testOf)), fixed: distinct });
     for (const name of fixed.flatMap(({ names }) => names)) open.delete(name);
     const properties = results.map(({ property }) => property);
-    for (const name of withoutFormer([...failures.keys()], properties)) open.add(name);
+    for (const name of withoutFormer([...failures.keys()], properties)) {
+      const own = results.filter((result) => this.names.get(result)!.includes(name));
+      open.add(
+        name,
+        own.flatMap(({ property }) => property.finding ?? []),
+      );
+    }
   }
 }
 
