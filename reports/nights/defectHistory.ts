@@ -10,7 +10,12 @@ import type { Replay } from '../result/changes';
 import { checkIdOf, splitCheckName } from '../result/checkNames';
 import { currentName } from '../defects/upstream';
 import { isOfOwnData } from '../result/drills';
-import { certainNamesOf, defectNamesIn, withoutFormer } from '../verdict/known/knownFailures';
+import {
+  certainNamesOf,
+  defectNamesIn,
+  formerNamesOf,
+  withoutFormer,
+} from '../verdict/known/knownFailures';
 import type { PropertyResult } from '../result/runReport';
 import type { StoredRun } from '../result/storedRuns';
 import { OpenDefects } from './openDefects';
@@ -103,6 +108,7 @@ export class DefectHistory {
     this.records.set(night, { failures, tests: new Set(decided.map(testOf)), fixed: distinct });
     for (const name of fixed.flatMap(({ names }) => names)) open.delete(name);
     const properties = results.map(({ property }) => property);
+    open.markRenamed(properties.flatMap(({ finding }) => formerNamesOf(finding)));
     for (const name of withoutFormer([...failures.keys()], properties)) {
       const own = results.filter((result) => this.names.get(result)!.includes(name));
       open.add(

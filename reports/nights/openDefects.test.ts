@@ -1,6 +1,7 @@
 /** A defect that an earlier night has reported is new again once it has more than doubled. */
 import { findingKinds, findingOf, type Finding } from '../../models';
-import type { Size } from '../../models/check';
+import { causeOfKind, type Size } from '../../models/check';
+import { wrongGuard } from '../../models/rules/singleKeys';
 import type { StoredRun } from '../result/storedRuns';
 import { legacyFailure, reportWith } from '../verdict/testing';
 import { nightlyFindings } from './findings';
@@ -81,3 +82,23 @@ it.each([`leak:${IN_MEMBER}`, 'memory-after-much-work'])(
     expect(newsOf([old], ...nightsWith(400, 4_000))).toEqual([true, false, true]);
   },
 );
+
+describe('a signature that an earlier version gave to several defects', () => {
+  const guard = (cause?: string) =>
+    findingOf(cause ? causeOfKind(wrongGuard, cause) : wrongGuard, { observed: 'it is wrong' });
+
+  it('hides no leak that appears after its leaks have got their own names', () => {
+    const old = findingOf(findingKinds.leak, { observed: '', signature: 'memory-after-much-work' });
+    const [small, large] = [leak({ bytes: 400 }), leak({ bytes: 50_000 }, 'index.Put')];
+    expect(newsOf([old], [small], [small, large])).toEqual([true, false, true]);
+  });
+
+  it('hides no further cause of another kind of finding', () => {
+    const nights = [[guard()], [guard('mild')], [guard('mild')], [guard('severe')]];
+    expect(newsOf(...nights)).toEqual([true, false, false, true]);
+  });
+
+  it('is not new if a later finding has that signature itself', () => {
+    expect(newsOf([guard()], [guard('mild')], [guard()])).toEqual([true, false, false]);
+  });
+});
