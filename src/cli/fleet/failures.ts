@@ -8,7 +8,7 @@
  * one bug can show in unrelated plans. The order of the results does not matter.
  */
 import { currentName } from '../../../reports/defects/upstream';
-import type { FoundFailure, JobRecord } from './record';
+import type { FoundFailure, JobRecord, MeasuredFinding } from './record';
 import { addTo } from '../../base/helpers/lists';
 
 export interface FailureGroup {
@@ -19,6 +19,8 @@ export interface FailureGroup {
   readonly title: string;
   /** The names by which known.yaml can refer to this defect; the first is its signature. */
   readonly signatures?: readonly string[];
+  /** The distinct sizes that its jobs have measured, if it has a size. */
+  readonly measured?: readonly MeasuredFinding[];
   /** Kinds of faults and operations that its failing runs share (if merged, the oldest group's). */
   readonly traits: readonly string[];
   readonly firstAt: string;
@@ -127,12 +129,15 @@ function toGroup({ traits, failures }: FailureBucket): FailureGroup {
   const originals = failures.filter(({ record }) => !isFollowUp(record));
   const { record, promise, title } = first;
   const signatures = [...new Set(failures.flatMap((occurrence) => occurrence.signatures ?? []))];
+  const sizes = failures.flatMap((occurrence) => occurrence.measured ?? []);
+  const measured = [...new Map(sizes.map((one) => [JSON.stringify(one), one])).values()];
   return {
     id: `${record.job}#${first.number}`,
     target: nameOf(record.target),
     promise,
     title,
     ...(signatures.length > 0 && { signatures }),
+    ...(measured.length > 0 && { measured }),
     traits,
     firstAt: record.at,
     lastAt: failures.at(-1)!.record.at,

@@ -35,3 +35,26 @@ it('markKnownGroups marks only the failure groups that known.yaml lists', () => 
   const result = markKnownGroups(groups, parseKnownFailures('[durable, "crash:a"]'), '2030-01-01');
   expect(result.map(({ known }) => known !== undefined)).toEqual([true, true, false]);
 });
+
+describe('a leak whose entry has a size', () => {
+  const known = parseKnownFailures(
+    '- { finding: "leak:a", reason: ours, until: 2031-01-01,' +
+      ' size: { bytes: 400 }, allocations: [a] }',
+  );
+  const leakOf = (bytes: number, allocation = 'a') => {
+    const allocations = [allocation];
+    const leak = { allocations, mainAllocations: allocations, requests: [], otherSignatures: [] };
+    return { signatures: ['leak:a'], measured: [{ signature: 'leak:a', size: { bytes }, leak }] };
+  };
+
+  it.each([
+    ['within twice that size is known', [leakOf(400), leakOf(800)], true],
+    ['is new once any job has measured more', [leakOf(4_000), leakOf(400)], false],
+    ['is new if it allocates in another function', [leakOf(400, 'b')], false],
+    ['is known if its record is too old to have a size', [{ signatures: ['leak:a'] }], true],
+  ])('%s', (_, failures, isKnown) => {
+    const records = failures.map((failure, i) => recordOf(`${i}`, failure));
+    const marked = markKnownGroups(groupFailures(records), known, '2030-01-01');
+    expect(marked.map((group) => group.known !== undefined)).toEqual([isKnown]);
+  });
+});

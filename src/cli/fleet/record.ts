@@ -4,6 +4,7 @@
  * A job can run twice if its worker was presumed dead. Its records are merged in any order and any
  * number of times, so that no failure is lost and no seed counts twice.
  */
+import type { RootCause } from '../../../reports/verdict/diagnose';
 
 /** A job's verdict; `unknown` if it was killed, ran out of time or memory, or was inconclusive. */
 export type JobVerdict = 'passed' | 'failed' | 'unknown';
@@ -41,12 +42,17 @@ export interface Measures {
   readonly operationsPerSecond?: number;
 }
 
+/** The part of a finding that the `size` and `allocations` of known.yaml limit. */
+export type MeasuredFinding = Pick<RootCause['finding'], 'signature' | 'size' | 'leak'>;
+
 export interface FoundFailure {
   /** Id of the invariant or check that failed. */
   readonly promise: string;
   readonly title: string;
   /** Signatures that known.yaml matches, for real clusters only. Absent in old records. */
   readonly signatures?: readonly string[];
+  /** Its leaks and its unbounded memory, if it has any. Absent in old records. */
+  readonly measured?: readonly MeasuredFinding[];
   /** The kinds of faults and operations in the shrunk plan; absent if it was not shrunk. */
   readonly traits?: readonly string[];
   /** Number of the job's seeds that failed this way. */

@@ -10,7 +10,13 @@ import { diagnose, readRun, type RunReport } from '../../../../reports';
 import type { RootCause } from '../../../../reports/verdict/diagnose';
 import { namesOf } from '../../../../reports/verdict/known/knownFailures';
 import type { Job } from '../job';
-import { type FoundFailure, type JobRecord, type Measures, parseLine } from '../record';
+import {
+  type FoundFailure,
+  type JobRecord,
+  type MeasuredFinding,
+  type Measures,
+  parseLine,
+} from '../record';
 import { exitCodes } from '../../../base/runtime/command/exitCodes';
 import { loadFailure } from '../../../simulator/sweep/failure';
 import type { CommandResult } from './runCommand';
@@ -119,9 +125,19 @@ async function clusterOutcome(
       repeat: counterexample?.replay ?? report.command,
       run: run!,
     };
-    return { promise, title: cause.title, signatures: namesOf(cause), traits, times: 1, ...origin };
+    const measured = measuredFindingsOf(cause);
+    const defect = { signatures: namesOf(cause), ...(measured.length > 0 && { measured }) };
+    return { promise, title: cause.title, ...defect, traits, times: 1, ...origin };
   });
   return { ...totals, verdict: 'failed', failures };
+}
+
+function measuredFindingsOf({ properties }: RootCause): readonly MeasuredFinding[] {
+  return properties.flatMap(({ finding }) => {
+    if (finding?.size === undefined) return [];
+    const { signature, size, leak } = finding;
+    return { signature, size, ...(leak && { leak }) };
+  });
 }
 
 /** Returns the crashes that a finding caused, since each needs its own entry in known.yaml. */
