@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { storeClient } from '../../chaos';
-import { freePorts } from '../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../chaos/testing/reservedPorts';
 import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { numberIn, scrapeOf } from '../../src/etcd/advice';
 import type { EtcdClient } from '../../src/etcd/client';
@@ -29,7 +29,7 @@ export class Member implements AsyncDisposable {
   }
 
   static async start(binary: string, flags: readonly string[] = []): Promise<Member> {
-    const [url, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+    const [url, peerUrl] = (await reservedPorts(2)).map((port) => `http://127.0.0.1:${port}`);
     const member = new Member(binary, url!, peerUrl!);
     await member.restart(flags);
     return member;

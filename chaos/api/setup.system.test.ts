@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { freePorts } from '../cluster/targets/network/freePorts';
+import { reservedPorts } from '../testing/reservedPorts';
 import { loopDiskSkipReason } from '../cluster/targets/processes/loopDisk';
 import { canIdentifySockets } from '../cluster/targets/network/socketTable';
 import {
@@ -109,7 +109,7 @@ describe('the ports of a custom store', () => {
   it.each([true, false])(
     'fail the test if one is undeclared (keep-alive: %s)',
     async (keepAlive) => {
-      const secret = await freePorts(2);
+      const secret = await reservedPorts(2);
       const store = mesh(({ index, host, clientPort, peerPort, peers }) => ({
         keepAlive,
         listen: { client: clientPort, peer: peerPort, secret: secret[index] },
@@ -149,7 +149,7 @@ describe('the ports of a custom store', () => {
   });
 
   it("do not mistake the test's own connections for a bypass", async () => {
-    const admin = await freePorts(2);
+    const admin = await reservedPorts(2);
     const store = mesh(({ index, clientPort, peerPort, ports }) => ({
       listen: { client: clientPort, peer: peerPort, ...ports, admin: admin[index] },
     }));

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { TargetError, type Cluster, type Member, type RunningCluster } from './target';
 import { waitFor } from '../../time/wait';
 import { afterStart, withOverrides, START_ATTEMPTS_MAX } from './clusterStart';
-import { freePorts } from './network/freePorts';
+import { PortReservation } from './network/freePorts';
 import { MemberProbe } from './memberProbe';
 import { whyExited } from './logs/exitReason';
 import { maskLog } from './logs/logFiles';
@@ -55,9 +55,10 @@ export async function launchProxy(
   running.transcript?.endAt('the gRPC proxy');
   const logFile = join(dirname(running.log(member.name)!), `${NAME}.log`);
   const marker = `${running.dataDirectory!(member.name)}-${NAME}`;
-  // Another process can take the free port first, so a proxy that exits is started again.
+  using ports = new PortReservation();
+  // An unrelated program can take the port first, so a proxy that exits is started again.
   for (let attempt = 1; ; attempt += 1) {
-    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    const address = `127.0.0.1:${(await ports.take(1))[0]}`;
     const clientUrl = `${tls ? 'https' : 'http'}://${address}`;
     const argv = [
       NAME,

@@ -14,7 +14,7 @@ import type { Stage } from '../../stage';
 import { TargetError, type UnexpectedExit } from '../../cluster/targets/target';
 import { makeCertificates } from '../../cluster/targets/certificates';
 import { describeExit } from '../../cluster/targets/logs/exitReason';
-import { freePorts } from '../../cluster/targets/network/freePorts';
+import { PortReservation } from '../../cluster/targets/network/freePorts';
 import { MemberProcess } from '../../cluster/targets/processes/memberProcess';
 import {
   forgetDirectory,
@@ -71,8 +71,9 @@ export class ApiServers implements AsyncDisposable {
       const client = stage.connect({ isRecorded: false });
       await stage.retried(() => client.put({ key: stage.storeKey(ROOTED_KEY), value: 'yes' }));
     }
+    using ports = new PortReservation();
     for (const name of serverNames) {
-      const [port] = await freePorts(1);
+      const [port] = await ports.take(1);
       const argv = [...flags, `--secure-port=${port}`];
       const logFile = join(stage.options.directory ?? secrets, `${name}.log`);
       const marker = join(secrets, name);

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../chaos/testing/reservedPorts';
 import { ClusterService, MaintenanceService } from '../../api';
 import { EtcdClient } from '../../etcd/client';
 import { untilOk } from '../../reference/server/testing/memberCluster';
@@ -55,7 +55,7 @@ function untilLeaderKnown({ child, lines, ended }: ServeProcess): Promise<void> 
 }
 
 test('a leader hands over leadership on shutdown, and cannot restart once removed', async () => {
-  const ports = await freePorts(6);
+  const ports = await reservedPorts(6);
   const names = ['n1', 'n2', 'n3'];
   const initialCluster = names.map((name, i) => `${name}=http://127.0.0.1:${ports[i]}`).join(',');
   const urls = names.map((_, i) => `http://127.0.0.1:${ports[3 + i]}`);

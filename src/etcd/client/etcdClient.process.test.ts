@@ -7,7 +7,7 @@ import { op } from '../../history';
 import { EtcdClient } from './etcdClient';
 import { failure, type Ok, type RequestOutcome } from './outcome';
 import { FROM_KEY, namespaceOf, prefixEnd, toBuffer, toText } from './keys';
-import { freePorts } from '../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../chaos/testing/reservedPorts';
 import { EtcdProcess, etcdVersion } from './testing/etcdProcess';
 import { withProgram } from './testing/withProgram';
 import type { WatchEnd, WatchStream } from './watchStream';
@@ -85,7 +85,7 @@ describe('a client without a server', () => {
   const sockets: Socket[] = [];
 
   beforeAll(async () => {
-    const [closedPort] = await freePorts(1);
+    const [closedPort] = await reservedPorts(1);
     silentServer = createServer((socket) => {
       sockets.push(socket);
       socket.on('error', () => undefined);
@@ -147,7 +147,7 @@ describe('a client of a scripted server', () => {
   }
 
   beforeEach(async () => {
-    address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    address = `127.0.0.1:${(await reservedPorts(1))[0]}`;
     await startServer();
     client = new EtcdClient({ endpoints: [address], timeoutMs: 60_000 });
   });

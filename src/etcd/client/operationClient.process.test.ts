@@ -2,7 +2,7 @@
 import { EtcdClient } from './etcdClient';
 import { OperationError, type Vocabulary } from './operation';
 import { OperationClient } from './operationClient';
-import { freePorts } from '../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../chaos/testing/reservedPorts';
 import { EtcdProcess, etcdVersion } from './testing/etcdProcess';
 import { withProgram } from './testing/withProgram';
 
@@ -11,7 +11,7 @@ const withEtcd = withProgram(describe, 'etcd', ['--version']);
 
 describe('an OperationClient whose store is down', () => {
   test('completes every register operation as a definite failure', async () => {
-    const [port] = await freePorts(1);
+    const [port] = await reservedPorts(1);
     const client = new EtcdClient({ endpoints: [`127.0.0.1:${port}`], timeoutMs: 10_000 });
     const register = new OperationClient(client, { vocabulary: 'register' });
     for (const operation of [

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../chaos/testing/reservedPorts';
 import { EtcdClient } from '../../etcd/client';
 import { withProgram } from '../../etcd/client/testing/withProgram';
 import { MemberCluster, untilOk } from './testing/memberCluster';
@@ -59,7 +59,7 @@ withProgram(describe, 'openssl', ['version'])('a cluster with TLS', () => {
       const tls = { ...member, ca, clientCertAuth: true };
       cluster.reconfigure(name, { clientTls: tls, peerTls: tls });
     }
-    const [port] = await freePorts(1);
+    const [port] = await reservedPorts(1);
     metricsUrl = `https://127.0.0.1:${port}`;
     cluster.reconfigure('n1', { metricsListen: [{ host: '127.0.0.1', port: port!, tls: true }] });
     await cluster.start('n1', 'n2', 'n3');

@@ -9,7 +9,7 @@ import { describeWithEtcd } from '../../../testing';
 import { makeCertificates } from '../certificates';
 import { findOnPath } from '../processes/etcdProcess';
 import { endpoints } from '../live/endpoints';
-import { freePorts } from '../network/freePorts';
+import { reservedPorts } from '../../../testing/reservedPorts';
 import { clusterFileNamed, clusterFromFile, readClusterFile } from './clusterFile';
 import type { RunningDocument } from './document';
 import { PodServer } from './testing/podServer';
@@ -88,7 +88,7 @@ describeWithEtcd('a store that is already running', () => {
   afterAll(() => runControlScript('kill'));
 
   it("has its member killed, paused and started by the cluster file's commands", async () => {
-    const [port, peerPort] = await freePorts(2);
+    const [port, peerPort] = await reservedPorts(2);
     const url = `http://127.0.0.1:${port}`;
     writeFileSync(
       script,
@@ -134,7 +134,7 @@ describeWithEtcd('a member in a pod', () => {
   }
 
   it('keeps its member id and data when the pod is deleted and recreated', async () => {
-    const [port, peerPort] = await freePorts(2);
+    const [port, peerPort] = await reservedPorts(2);
     const url = `http://127.0.0.1:${port}`;
     await using server = await PodServer.start({
       namespace: 'db',

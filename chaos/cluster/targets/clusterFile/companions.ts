@@ -2,7 +2,7 @@
  * Runs companions, the processes that a store depends on. They start before its members, stop after
  * them, and are reached through proxies, so that faults can partition them.
  *
- * Invariant: disposal removes all of their processes, proxies and data.
+ * Invariant: disposal removes all of their processes, proxies and data, and frees their ports.
  */
 import { once } from 'node:events';
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
@@ -14,7 +14,7 @@ import { runProgram } from '../../../../src/base/runtime/runProgram';
 import type { Program, RecordedCompanion } from '../../transcript';
 import { isTargetError, TargetError, type Companions, type CompanionView } from '../target';
 import { waitUntil, type WaitOptions } from '../../../time/wait';
-import { freePorts } from '../network/freePorts';
+import { PortReservation } from '../network/freePorts';
 import { LinkProxies, type LinkRoute } from '../network/linkProxies';
 import { maskLog, superviseLog } from '../logs/logFiles';
 import { fileTail, MemberProcess } from '../processes/memberProcess';
@@ -74,6 +74,7 @@ export class RunningCompanions extends UnitGroup implements Companions {
     private readonly entries: readonly Companion[],
     private readonly routes: readonly (LinkRoute & { readonly from: string })[],
     private readonly links: LinkProxies,
+    private readonly reservation: PortReservation,
     private readonly dataRoot: string,
     private readonly limitMs: number,
   ) {
@@ -87,7 +88,9 @@ export class RunningCompanions extends UnitGroup implements Companions {
     const dataRoot = await mkdtemp(join(tmpdir(), 'crucible-companions-'));
     rememberDirectory(dataRoot);
     await chmod(dataRoot, 0o755);
-    const ports = [...(await freePorts(documents.length * (1 + members.length)))];
+    // The ports stay reserved, because a companion that was killed needs its port again.
+    const reservation = new PortReservation();
+    const ports = [...(await reservation.take(documents.length * (1 + members.length)))];
     const entries = documents.map((document) => {
       const dataDirectory = join(dataRoot, document.name);
       mkdirSync(dataDirectory);
@@ -111,7 +114,14 @@ export class RunningCompanions extends UnitGroup implements Companions {
       }),
     );
     const links = await LinkProxies.forRoutes(routes);
-    const companions = new RunningCompanions(entries, routes, links, dataRoot, limitMs);
+    const companions = new RunningCompanions(
+      entries,
+      routes,
+      links,
+      reservation,
+      dataRoot,
+      limitMs,
+    );
     try {
       for (const entry of entries) await companions.prepareAndStart(entry, signal);
       return companions;
@@ -178,6 +188,7 @@ export class RunningCompanions extends UnitGroup implements Companions {
   async [Symbol.asyncDispose](): Promise<void> {
     this.links.close();
     await Promise.all(this.units.map((unit) => unit.killUnlessDown()));
+    this.reservation[Symbol.dispose]();
     for (const { logFile } of this.units) maskLog(logFile);
     await rm(this.dataRoot, { recursive: true, force: true, maxRetries: 3 });
     forgetDirectory(this.dataRoot);

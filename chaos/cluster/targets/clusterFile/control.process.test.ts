@@ -1,12 +1,12 @@
 /** Tests stopping and restoring the members of a running store. */
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
-import { freePorts } from '../network/freePorts';
+import { reservedPorts } from '../../../testing/reservedPorts';
 import { restoreMembers, ControlledUnit } from './control';
 
 describe('stopping a member with the commands of a cluster file', () => {
   it('first connects, with retries, and sends the HTTP/2 preface that etcd waits for', async () => {
-    const [port] = await freePorts(1);
+    const [port] = await reservedPorts(1);
     const server = createServer();
     let firstBytes = '';
     const connection = once(server, 'connection').then(async ([socket]: Socket[]) => {

@@ -37,7 +37,7 @@ import {
   type ClusterLayout,
 } from '../clusterStart';
 import { RunningContainerCluster, type PlacedContainer } from './containerRunning';
-import { freePorts } from '../network/freePorts';
+import { PortReservation } from '../network/freePorts';
 import { buildMemberFiles, rolesOf, setupOf, type MemberLocation, type Role } from '../memberSetup';
 import { writeCertificates } from '../tlsFiles';
 
@@ -172,14 +172,16 @@ export class ContainerCluster extends StartedCluster<ContainerClusterOptions> {
     await runtime.client.network.create({ Name: network, Driver: 'bridge', Labels: labelsOf(id) });
     if (signal?.aborted) throw startError(signal.reason, signal);
     const ports = [CLIENT_PORT, ...Object.values(this.namedPorts)];
-    const hostPorts = [...(await freePorts(roles.length * ports.length))];
+    // Once they have started, the pods hold their ports until the cluster is removed.
+    using reservation = new PortReservation();
+    const hostPorts = [...(await reservation.take(roles.length * ports.length))];
     const partitions = this.capabilities.has('partition');
     const podStarts = roles.map(({ name }) => {
       const published = ports.map((container) => ({ container, host: hostPorts.pop()! }));
       const labels = { ...labelsOf(id), [MEMBER_LABEL]: name };
       return startPod(runtime, { name, image, network, published, labels, partitions });
     });
-    return settleAll(podStarts);
+    return await settleAll(podStarts);
   }
 
   private async placeMember(

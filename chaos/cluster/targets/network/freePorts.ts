@@ -5,6 +5,7 @@
  *
  * Other workers and other runs pick ports too. The range is therefore divided into blocks, and a
  * process reserves a block by listening on its first port. The kernel frees it if the process dies.
+ * No port is handed out without its block, since another process could take it before it is bound.
  */
 import { randomInt } from 'node:crypto';
 import { createServer, type Server } from 'node:net';
@@ -89,10 +90,4 @@ export class PortReservation implements Disposable {
   [Symbol.dispose](): void {
     for (const guard of this.guards.splice(0)) guard.close();
   }
-}
-
-/** Returns distinct free ports without reserving them, for a program that binds them at once. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  using reservation = new PortReservation();
-  return await reservation.take(count);
 }

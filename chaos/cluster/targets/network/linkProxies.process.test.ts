@@ -4,7 +4,7 @@ import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dg
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { waitFor } from '../../../time/wait';
-import { freePorts } from './freePorts';
+import { reservedPorts } from '../../../testing/reservedPorts';
 import { LinkProxies } from './linkProxies';
 import { MemberSockets } from './memberSockets';
 import { canIdentifySockets, tcpSockets } from './socketTable';
@@ -30,7 +30,7 @@ describe('the TCP proxies between members', () => {
   };
 
   beforeEach(async () => {
-    [peerPort, proxyPort] = (await freePorts(2)) as [number, number];
+    [peerPort, proxyPort] = (await reservedPorts(2)) as [number, number];
     server = createServer((socket) => sockets.push(socket)).listen(peerPort, '127.0.0.1');
     await once(server, 'listening');
     const unit = { pid: process.pid, pids: () => [process.pid] };
@@ -98,7 +98,7 @@ describe('the TCP proxies between members', () => {
   });
 
   it('accept SOCKS requests for the real ports behind them, and no others', async () => {
-    const [socksPort] = (await freePorts(1)) as [number];
+    const [socksPort] = (await reservedPorts(1)) as [number];
     await proxies.listenForSocks('c', socksPort);
     const request = async (address: readonly number[], port: number) => {
       const socket = connect(socksPort, '127.0.0.1').on('error', () => undefined);
@@ -150,7 +150,7 @@ describe.each(['a proxied port', 'any port'])('UDP that a member sends from %s',
     waitFor(() => proxies.wasHit(from, to) || undefined, { what: 'a hit', limitMs: 60_000 });
 
   beforeEach(async () => {
-    const ports = await freePorts(4);
+    const ports = await reservedPorts(4);
     const routes = ['a', 'b'].map((to, i) => {
       return { from: undefined, to, port: ports[i]!, proxyPort: ports[i + 2]! };
     });

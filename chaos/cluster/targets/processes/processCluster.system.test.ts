@@ -9,7 +9,7 @@ import { describeWithEtcd, quickTimings } from '../../../testing';
 import { waitFor } from '../../../time/wait';
 import { endpoints } from '../live/endpoints';
 import { etcdProcess, findOnPath } from './etcdProcess';
-import { freePorts, PortReservation } from '../network/freePorts';
+import { PortReservation } from '../network/freePorts';
 import { ProcessCluster } from './processCluster';
 import { registryDirectory, sweepLeftovers } from './processRegistry';
 import { commandLine } from './processTable';
@@ -20,25 +20,27 @@ function stateOf(cluster: RunningCluster, name: string): string | undefined {
   return cluster.members().find((member) => member.name === name)?.state;
 }
 
-describe('freePorts', () => {
+describe('PortReservation', () => {
   it('returns distinct ports below the ephemeral range', async () => {
-    const ports = await freePorts(9);
+    using reservation = new PortReservation();
+    const ports = await reservation.take(9);
     expect(new Set(ports).size).toBe(9);
     for (const port of ports) {
       expect(port).toBeGreaterThanOrEqual(12_000);
       expect(port).toBeLessThan(32_768);
     }
   });
-});
 
-describe('PortReservation', () => {
   it('keeps its ports from a process that has no record of them', async () => {
     using reservation = new PortReservation();
     const reserved = new Set(await reservation.take(1_000));
     // A second copy of the module shares no memory with the first, as in another process.
     await jest.isolateModulesAsync(async () => {
-      const other = jest.requireActual<{ freePorts: typeof freePorts }>('../network/freePorts');
-      expect((await other.freePorts(1_000)).filter((port) => reserved.has(port))).toEqual([]);
+      const other = jest.requireActual<{ PortReservation: typeof PortReservation }>(
+        '../network/freePorts',
+      );
+      using ofOther = new other.PortReservation();
+      expect((await ofOther.take(1_000)).filter((port) => reserved.has(port))).toEqual([]);
     });
   });
 });

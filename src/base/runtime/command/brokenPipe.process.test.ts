@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
 import { exitCodes } from './exitCodes';
 
 const ROOT = join(__dirname, '../../../..');
@@ -71,7 +71,7 @@ describe('a command whose output pipe is closed early', () => {
   });
 
   it('exits with the broken pipe exit code: crucible serve, with stderr closed', async () => {
-    const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+    const [client, peer] = (await reservedPorts(2)).map((port) => `http://127.0.0.1:${port}`);
     const urls = ['--listen-client-urls', client!, '--listen-peer-urls', peer!];
     const { child, exited } = startCommand('serve', ...urls);
     child.stderr.destroy();

@@ -9,7 +9,7 @@ import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pass } from 'node:timers/promises';
 
-import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
 import { programEnvironment } from '../../../../chaos/cluster/targets/processes/programEnvironment';
 
 const MEMBER_COUNT = 3;
@@ -96,7 +96,7 @@ export class EtcdMembers implements AsyncDisposable {
   static async start(options: MembersOptions): Promise<EtcdMembers> {
     const { binary, directory, scheme = 'http', flags = [] } = options;
     mkdirSync(directory, { recursive: true });
-    const ports = await freePorts(3 * MEMBER_COUNT);
+    const ports = await reservedPorts(3 * MEMBER_COUNT);
     const url = (port: number | undefined, protocol = 'http'): string =>
       `${protocol}://127.0.0.1:${port}`;
     const addresses = Array.from({ length: MEMBER_COUNT }, (_, i) => ({
@@ -148,7 +148,7 @@ export class EtcdMembers implements AsyncDisposable {
   /** Starts etcd's gRPC proxy in front of all members, and returns its URL. */
   async startProxy(): Promise<string> {
     const { binary, directory } = this.options;
-    const [port, metricsPort] = await freePorts(2);
+    const [port, metricsPort] = await reservedPorts(2);
     const address = `127.0.0.1:${port}`;
     const metrics = `http://127.0.0.1:${metricsPort}`;
     const endpoints = this.urls.map((url) => url.replace('http://', '')).join(',');

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
 import { programEnvironment } from '../../../../chaos/cluster/targets/processes/programEnvironment';
 
 /** Maximum time for a signal to take effect. */
@@ -71,7 +71,7 @@ export class EtcdProcess {
 
   /** Starts a member. `extraArgs` are additional etcd flags; `program` is the binary's path. */
   static async start(extraArgs: readonly string[] = [], program = 'etcd'): Promise<EtcdProcess> {
-    const [clientPort, peerPort] = await freePorts(2);
+    const [clientPort, peerPort] = await reservedPorts(2);
     const directory = mkdtempSync(join(tmpdir(), 'crucible-etcd-'));
     const clientUrl = `http://127.0.0.1:${clientPort}`;
     const peerUrl = `http://127.0.0.1:${peerPort}`;
@@ -109,7 +109,7 @@ export class EtcdProcess {
 
   /** Starts `etcd grpc-proxy` in front of this member. Disposing of the result stops it. */
   async proxy(): Promise<AsyncDisposable & { readonly endpoint: string }> {
-    const [port] = await freePorts(1);
+    const [port] = await reservedPorts(1);
     const endpoint = `127.0.0.1:${port}`;
     const directory = ['--data-dir', join(this.directory, `proxy-${port}`)];
     const args = ['--endpoints', this.endpoint, '--listen-addr', endpoint, ...directory];

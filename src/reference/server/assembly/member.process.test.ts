@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EtcdClient } from '../../../etcd/client';
-import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
 import { queryPeer } from '../../transport/peerQuery';
 import { ConfigError, parseCluster } from '../config/clusterConfig';
 import { Logger } from '../config/logger';
@@ -57,7 +57,7 @@ describe('members with several peer URLs in the initial cluster', () => {
   it('connect through the URL that works, and are listed with both URLs', async () => {
     const names = ['n1', 'n2', 'n3'] as const;
     cluster = await MemberCluster.make(directory, names.length);
-    const dead = await freePorts(names.length);
+    const dead = await reservedPorts(names.length);
     const urls = names.map((name, i) => [`http://127.0.0.1:${dead[i]}`, cluster!.peerUrl(name)]);
     const list = names.flatMap((name, i) => urls[i]!.map((url) => `${name}=${url}`)).join(',');
     for (const name of names) cluster.reconfigure(name, { cluster: parseCluster(name, list, 't') });
@@ -76,7 +76,7 @@ describe('a member that listens on several addresses', () => {
 
   it('serves clients and peers on every address', async () => {
     cluster = await MemberCluster.make(directory, 2);
-    const [clientPort, peerPort] = await freePorts(2);
+    const [clientPort, peerPort] = await reservedPorts(2);
     const { clientListen, peerListen } = cluster.config('n1');
     cluster.reconfigure('n1', {
       clientListen: [...clientListen, address(clientPort!)],
@@ -97,7 +97,7 @@ describe('a member that listens on several addresses', () => {
 
   it('releases all its ports when one of them is in use', async () => {
     cluster = await MemberCluster.make(directory, 1);
-    const [freePort, takenPort] = await freePorts(2);
+    const [freePort, takenPort] = await reservedPorts(2);
     const blockingServer = createServer().listen(takenPort, host);
     const { clientListen, peerListen } = cluster.config('n1');
     for (const change of [

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
 import { EtcdClient } from '../../../etcd/client';
 import { parseCluster } from '../config/clusterConfig';
 import { Logger } from '../config/logger';
@@ -19,7 +19,7 @@ let metricsPort: number;
 
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'crucible-metrics-'));
-  const ports = await freePorts(3);
+  const ports = await reservedPorts(3);
   const [peerPort, ...otherPorts] = ports as readonly [number, number, number];
   [clientPort, metricsPort] = otherPorts;
   const host = '127.0.0.1';

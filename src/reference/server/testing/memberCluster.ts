@@ -1,7 +1,7 @@
 /** A cluster of real in-process members, on free loopback ports and in a test directory. */
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import { freePorts } from '../../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
 import { parseCluster } from '../config/clusterConfig';
 import type { DriverOptions } from '../../member/driverOptions';
 import { Logger } from '../config/logger';
@@ -27,7 +27,7 @@ export class MemberCluster {
     scheme: 'http' | 'https' = 'http',
   ): Promise<MemberCluster> {
     const cluster = new MemberCluster(directory, scheme, new Map(), new Map());
-    const ports = await freePorts(2 * size);
+    const ports = await reservedPorts(2 * size);
     const names = Array.from({ length: size }, (_, i) => `n${i + 1}`);
     names.forEach((name, i) => cluster.peerUrls.set(name, `${scheme}://127.0.0.1:${ports[i]}`));
     names.forEach((name, i) => cluster.configure(name, ports[i]!, ports[size + i]!, true, driver));
@@ -36,7 +36,7 @@ export class MemberCluster {
 
   /** Configures one more member that will join the running cluster. Returns its peer URL. */
   async extend(name: string, driver: Partial<DriverOptions> = {}): Promise<string> {
-    const [peerPort, clientPort] = await freePorts(2);
+    const [peerPort, clientPort] = await reservedPorts(2);
     const peerUrl = `${this.scheme}://127.0.0.1:${peerPort}`;
     this.peerUrls.set(name, peerUrl);
     this.configure(name, peerPort!, clientPort!, false, driver);

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EtcdClient } from '../../../etcd/client';
-import { PortReservation } from '../../../../chaos/cluster/targets/network/freePorts';
+import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
 
 const PROGRAM = join(__dirname, '../../../../dist/src/cli/main.js');
 /** The unit of `ulimit -f`. */
@@ -28,7 +28,6 @@ export class ServedMember {
   private constructor(
     private readonly directory: string,
     private readonly flags: readonly string[],
-    private readonly ports: PortReservation,
     readonly clientUrl: string,
   ) {
     this.client = new EtcdClient({ endpoints: [clientUrl], timeoutMs: 10_000 });
@@ -36,10 +35,7 @@ export class ServedMember {
 
   static async make(...extraFlags: readonly string[]): Promise<ServedMember> {
     const directory = mkdtempSync(join(tmpdir(), 'crucible-served-'));
-    // The process binds its ports only after it has opened its data, and again after each restart.
-    // Without a reservation, another test could be given them meanwhile, and the member would exit.
-    const ports = new PortReservation();
-    const [clientPort, peerPort] = await ports.take(2);
+    const [clientPort, peerPort] = await reservedPorts(2);
     const clientUrl = `http://127.0.0.1:${clientPort}`;
     const peerUrl = `http://127.0.0.1:${peerPort}`;
     const flags = [
@@ -59,7 +55,7 @@ export class ServedMember {
       '200',
       ...extraFlags,
     ];
-    return new ServedMember(directory, flags, ports, clientUrl);
+    return new ServedMember(directory, flags, clientUrl);
   }
 
   start({ fileBytesMax, environment = {} }: ServeLimits = {}): void {
@@ -86,7 +82,6 @@ export class ServedMember {
     this.client.close();
     this.child?.kill('SIGKILL');
     await this.exitCode;
-    this.ports[Symbol.dispose]();
     rmSync(this.directory, { recursive: true });
   }
 }

@@ -1,8 +1,9 @@
 /** A private Redis server for a test, on a free loopback port. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
+
+import { reservedPorts } from '../../../../../chaos/testing/reservedPorts';
 
 export function hasRedis(): boolean {
   return spawnSync('redis-server', ['--version']).status === 0;
@@ -20,11 +21,7 @@ export class RedisServer {
   }
 
   static async start(directory: string): Promise<RedisServer> {
-    const probe = createServer().listen(0, '127.0.0.1');
-    await once(probe, 'listening');
-    const { port } = probe.address() as AddressInfo;
-    probe.close();
-    await once(probe, 'close');
+    const [port] = (await reservedPorts(1)) as [number];
     const server = new RedisServer(directory, port, spawnRedis(directory, port));
     await server.untilReady();
     return server;
