@@ -83,6 +83,23 @@ describe('a known defect that leaks in the members, and far more in the proxy', 
     expect(diagnose(both).map(({ signature }) => signature)).toEqual([DEFECT]);
   });
 
+  describe('in the single entry that an earlier version wrote for both leaks', () => {
+    const old =
+      `- { finding: ${DEFECT}, ${OWN}, size: { bytes: 2300, goroutines: 1 }, ` +
+      'allocations: [mvcc.watchableStore.watch, grpcproxy.newWatchBroadcasts] }\n';
+    const grown = etcdWith({ ...inMember, size: { bytes: 4_100 } }, inProxy);
+    const verdictOn = (run: typeof both, text: string) =>
+      overallVerdict(decide(run, parseKnownFailures(text), TODAY).properties);
+
+    it("passes, unless a member keeps more than twice the members' listed size", () => {
+      expect([verdictOn(both, old), verdictOn(grown, old)]).toEqual(['ok', 'fail']);
+    });
+
+    it('can be accepted again once it has grown', () => {
+      expect(verdictOn(grown, updateKnown(old, grown, TODAY, false).text)).toBe('ok');
+    });
+  });
+
   describe.each([
     ['an empty file', ''],
     ['an entry without a size', `- { finding: ${DEFECT}, ${OWN} }\n`],

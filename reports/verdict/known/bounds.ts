@@ -21,11 +21,24 @@ export function doubledIn(size: Size = {}, earlier: Size | undefined): string | 
   return Object.keys(size).find((quantity) => size[quantity]! > boundOf(quantity));
 }
 
-/** The line of a release takes its bounds from our list of defects. */
-function boundOf({ size, release }: Bounds, name: string, signature: string): Size | undefined {
-  if (release === undefined) return size;
+function includesProxyCode(allocations: readonly string[] = []): boolean {
+  return allocations.some((name) => name.startsWith('grpcproxy.'));
+}
+
+/**
+ * The line of a release takes its bounds from our list of defects. So does a member's leak if its
+ * entry has the proxy's size, as earlier versions wrote it for a defect that leaks in both.
+ */
+function boundOf(
+  { size, allocations, release }: Bounds,
+  name: string,
+  { signature = '', leak }: Partial<Finding>,
+): Size | undefined {
   const { size: ofMember, proxySize = ofMember } = issueWithId(name) ?? {};
-  return signature.endsWith('@proxy') ? proxySize : (ofMember ?? proxySize);
+  const isInProxy = signature.endsWith('@proxy');
+  if (release !== undefined) return isInProxy ? proxySize : (ofMember ?? proxySize);
+  const isOnlyInMember = !isInProxy && !includesProxyCode(leak?.allocations);
+  return isOnlyInMember && includesProxyCode(allocations) ? (ofMember ?? size) : size;
 }
 
 /** Returns a function that allocates much of a leak, but that the entry does not list. */
@@ -44,8 +57,8 @@ export function excessOver(
 ): string | undefined {
   const unlisted = unlistedAllocation(entry, finding);
   if (unlisted !== undefined) return `it now allocates in ${unlisted} too`;
-  const { size, signature = '' } = finding;
-  const bound = boundOf(entry, name, signature);
+  const { size } = finding;
+  const bound = boundOf(entry, name, finding);
   const quantity = doubledIn(size, bound);
   return (
     quantity && `its ${quantity} have grown from ${bound![quantity] ?? 0} to ${size![quantity]}`
