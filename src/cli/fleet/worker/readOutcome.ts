@@ -6,8 +6,8 @@
  */
 import { readdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { diagnose, readRun, type RunReport } from '../../../../reports';
-import type { RootCause } from '../../../../reports/verdict/diagnose';
+import { readRun, type RunReport } from '../../../../reports';
+import { separateCauses, type RootCause } from '../../../../reports/verdict/diagnose';
 import { namesOf } from '../../../../reports/verdict/known/knownFailures';
 import type { Job } from '../job';
 import {
@@ -115,7 +115,11 @@ async function clusterOutcome(
   const { name, version } = report.target;
   const target = [name, version].filter(Boolean).join(' ');
   const totals = { target, measures: measure(report) };
-  const findings = diagnose(report).flatMap((cause) => [cause, ...crashesCausedBy(cause, report)]);
+  // A report also joins findings by a guess, by which the entry for one would accept the others.
+  const findings = separateCauses(report).flatMap((cause) => [
+    cause,
+    ...crashesCausedBy(cause, report),
+  ]);
   if (findings.length === 0) return { ...totals, ...withoutFailures(result) };
   const traits = report.faults.filter(({ count }) => count > 0).map((fault) => fault.name);
   const failures = findings.map((cause): FoundFailure => {
@@ -142,7 +146,8 @@ function measuredFindingsOf({ properties }: RootCause): readonly MeasuredFinding
 
 /** Returns the crashes that a finding caused, since each needs its own entry in known.yaml. */
 function crashesCausedBy({ symptoms }: RootCause, report: RunReport): readonly RootCause[] {
-  return diagnose({ ...report, properties: symptoms.filter(({ finding }) => finding?.crash) });
+  const crashes = symptoms.filter(({ finding }) => finding?.crash);
+  return separateCauses({ ...report, properties: crashes });
 }
 
 const NANOSECONDS = 1e9;
