@@ -83,6 +83,14 @@ describe('a known defect that leaks in the members, and far more in the proxy', 
     expect(diagnose(both).map(({ signature }) => signature)).toEqual([DEFECT]);
   });
 
+  it("can be accepted if the profile has not located the members' leak", () => {
+    const unlocated = { ...leak(0, [], 'compacted-watch'), size: { anonymous: 900 } };
+    const run = etcdWith(unlocated, inProxy);
+    const known = parseKnownFailures(updateKnown('', run, TODAY, false).text);
+    expect(known.map(({ finding }) => finding)).toEqual([DEFECT]);
+    expect(overallVerdict(decide(run, known, TODAY).properties)).toBe('ok');
+  });
+
   describe('in the single entry that an earlier version wrote for both leaks', () => {
     const old =
       `- { finding: ${DEFECT}, ${OWN}, size: { bytes: 2300, goroutines: 1 }, ` +

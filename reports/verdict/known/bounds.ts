@@ -21,8 +21,8 @@ export function doubledIn(size: Size = {}, earlier: Size | undefined): string | 
   return Object.keys(size).find((quantity) => size[quantity]! > boundOf(quantity));
 }
 
-function includesProxyCode(allocations: readonly string[] = []): boolean {
-  return allocations.some((name) => name.startsWith('grpcproxy.'));
+function isProxyCode(allocation: string): boolean {
+  return allocation.startsWith('grpcproxy.');
 }
 
 /**
@@ -30,15 +30,16 @@ function includesProxyCode(allocations: readonly string[] = []): boolean {
  * entry has the proxy's size, as earlier versions wrote it for a defect that leaks in both.
  */
 function boundOf(
-  { size, allocations, release }: Bounds,
+  { size, allocations = [], release }: Bounds,
   name: string,
   { signature = '', leak }: Partial<Finding>,
 ): Size | undefined {
   const { size: ofMember, proxySize = ofMember } = issueWithId(name) ?? {};
   const isInProxy = signature.endsWith('@proxy');
   if (release !== undefined) return isInProxy ? proxySize : (ofMember ?? proxySize);
-  const isOnlyInMember = !isInProxy && !includesProxyCode(leak?.allocations);
-  return isOnlyInMember && includesProxyCode(allocations) ? (ofMember ?? size) : size;
+  const own = leak?.allocations ?? [];
+  const isLocatedInMember = !isInProxy && own.length > 0 && !own.some(isProxyCode);
+  return isLocatedInMember && allocations.some(isProxyCode) ? (ofMember ?? size) : size;
 }
 
 /** Returns a function that allocates much of a leak, but that the entry does not list. */
