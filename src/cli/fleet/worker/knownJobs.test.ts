@@ -40,7 +40,7 @@ it.each([
   writeReports(run, join(directory, TODAY));
 
   const job = { build: 'b', kind: 'verify', from: 1, minutes: 5 } as const;
-  const result = { code: 1, killedBy: null, lines: [], stderr: '' };
+  const result = { code: 1, killedBy: null, seconds: 1, lines: [], stderr: '' };
   const outcome = await readOutcome(job, result, directory);
   const origin = { job: 'j', worker: 'w', host: 'h', at: TODAY, seconds: 1 };
   const groups = markKnownGroups(groupFailures([{ ...job, ...origin, ...outcome }]), known, TODAY);
