@@ -49,7 +49,11 @@ it('another process is not given the port of a served member that has not starte
 
 it('another process is not given the port of an in-process member that is down', async () => {
   const cluster = await MemberCluster.make(directory, 1);
-  expect(await portsOfAnotherProcess()).not.toContain(portOf(cluster.peerUrl('n1')));
+  try {
+    expect(await portsOfAnotherProcess()).not.toContain(portOf(cluster.peerUrl('n1')));
+  } finally {
+    await cluster.close();
+  }
 });
 
 it('another process is not given the port of a companion that does not listen', async () => {

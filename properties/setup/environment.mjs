@@ -23,11 +23,15 @@ function compileOnce(source, parameters, { filename, parsingContext }) {
 }
 
 export default class Environment extends TestEnvironment {
+  /** A helper that is first loaded inside a test cannot call `afterAll`, but it can use this. */
+  #resources = new DisposableStack();
+
   constructor(config, context) {
     // In Jest's usual context, each access to a global is a call into Node and through a proxy.
     vm.createContext = () => createContext(vm.constants.DONT_CONTEXTIFY);
     super(config, context);
     vm.createContext = createContext;
+    this.global.testFileResources = this.#resources;
     vm.compileFunction = (source, parameters, options) => {
       const isModule = options?.parsingContext === this.context && !source.startsWith('#!');
       return (isModule ? compileOnce : compileFunction)(source, parameters, options);
@@ -35,6 +39,7 @@ export default class Environment extends TestEnvironment {
   }
 
   async teardown() {
+    this.#resources.dispose();
     vm.compileFunction = compileFunction;
     await super.teardown();
   }

@@ -1,6 +1,6 @@
 /** Tests the parts of the Jest set-up whose failure would go unnoticed. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -26,6 +26,24 @@ it('a pure test fails if it starts a process or a server, even if it catches the
   for (const name of ['spawn', 'spawnSync', 'listen']) {
     expect(stdout).toContain(`A pure test called ${name}()`);
   }
+});
+
+it('the resources of a test file are disposed of when it has ended', () => {
+  const rootDir = mkdtempSync(join(tmpdir(), 'crucible-resources-'));
+  const marker = join(rootDir, 'disposed');
+  const code = `
+    const { existsSync, writeFileSync } = require('node:fs');
+    const marker = ${JSON.stringify(marker)};
+    it('adds one', () => testFileResources.defer(() => writeFileSync(marker, '')));
+    it('still has it', () => expect(existsSync(marker)).toBe(false));`;
+  writeFileSync(join(rootDir, 'resources.test.js'), code);
+  const testEnvironment = join(__dirname, 'environment.mjs');
+  const config = JSON.stringify({ rootDir, testEnvironment, transform: {}, cache: false });
+  const argv = [require.resolve('jest/bin/jest'), '--runInBand', '--config', config];
+  const { status } = spawnSync(process.execPath, argv);
+  const wasDisposed = existsSync(marker);
+  rmSync(rootDir, { recursive: true });
+  expect({ status, wasDisposed }).toEqual({ status: 0, wasDisposed: true });
 });
 
 it('precompiled code is used only for the text that it was compiled from', () => {

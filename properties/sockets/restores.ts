@@ -61,7 +61,7 @@ async function run({ list, size }: ValueOf<typeof inputs>): Promise<void> {
     await compare(cluster, machine);
     await addMember(cluster);
   } finally {
-    await cluster.stopAll();
+    await cluster.close();
     rmSync(directory, { recursive: true, force: true });
   }
   await until('all files to be closed', () => openFilesIn(directory).length === 0);

@@ -67,7 +67,7 @@ withProgram(describe, 'openssl', ['version'])('a cluster with TLS', () => {
 
   afterAll(async () => {
     for (const client of clients) client.close();
-    await cluster.stopAll();
+    await cluster.close();
     rmSync(directory, { recursive: true });
   });
 

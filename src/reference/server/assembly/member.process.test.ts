@@ -17,7 +17,7 @@ let client: EtcdClient | undefined;
 beforeEach(() => (directory = mkdtempSync(join(tmpdir(), 'crucible-member-'))));
 afterEach(async () => {
   client?.close();
-  await cluster?.stopAll();
+  await cluster?.close();
   rmSync(directory, { recursive: true, force: true });
 });
 
@@ -49,7 +49,7 @@ describe('a single-member cluster', () => {
     await expect(startAttempt).rejects.toThrow(ConfigError);
     await expect(startAttempt).rejects.toThrow('--listen-peer-urls');
     await otherCluster.start('n1');
-    await otherCluster.stopAll();
+    await otherCluster.close();
   });
 });
 

@@ -18,7 +18,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   for (const client of clients.splice(0)) client.close();
-  await cluster.stopAll();
+  await cluster.close();
   rmSync(directory, { recursive: true, force: true });
 });
 

@@ -256,7 +256,7 @@ describe('real members with corruption checks enabled', () => {
   });
   afterEach(async () => {
     client.close();
-    await cluster.stopAll();
+    await cluster.close();
     rmSync(directory, { recursive: true, force: true });
   });
 

@@ -34,7 +34,7 @@ beforeEach(() => {
 });
 afterEach(async () => {
   for (const client of clients.splice(0)) client.close();
-  await cluster.stopAll();
+  await cluster.close();
   rmSync(directory, { recursive: true, force: true });
 });
 
@@ -73,7 +73,7 @@ withProgram(describe, 'etcdctl', ['version'])('a saved snapshot', () => {
     const file = join(directory, 'saved');
     await etcdctl('n1', 'snapshot', 'save', file);
     const hashBefore = await hashOf(oldClient);
-    await cluster.stopAll();
+    await cluster.close();
     const freshDirectory = join(directory, 'fresh');
     cluster = await MemberCluster.make(freshDirectory, 3);
     for (const name of ['n1', 'n2', 'n3']) {

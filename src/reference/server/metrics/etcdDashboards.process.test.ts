@@ -45,7 +45,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   client.close();
-  await cluster.stopAll();
+  await cluster.close();
   rmSync(directory, { recursive: true });
 });
 

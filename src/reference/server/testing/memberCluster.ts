@@ -1,7 +1,7 @@
 /** A cluster of real in-process members, on free loopback ports and in a test directory. */
 import { join } from 'node:path';
 import { inspect } from 'node:util';
-import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
+import { PortReservation } from '../../../../chaos/cluster/targets/network/freePorts';
 import { parseCluster } from '../config/clusterConfig';
 import type { DriverOptions } from '../../member/driverOptions';
 import { Logger } from '../config/logger';
@@ -11,6 +11,8 @@ import type { MemberConfig } from '../assembly/memberConfig';
 export class MemberCluster {
   readonly logLines: string[] = [];
   readonly running = new Map<string, Member>();
+  /** A property test makes a cluster for each input, so each cluster frees its own ports. */
+  private readonly ports = new PortReservation();
 
   private constructor(
     private readonly directory: string,
@@ -27,7 +29,7 @@ export class MemberCluster {
     scheme: 'http' | 'https' = 'http',
   ): Promise<MemberCluster> {
     const cluster = new MemberCluster(directory, scheme, new Map(), new Map());
-    const ports = await reservedPorts(2 * size);
+    const ports = await cluster.ports.take(2 * size);
     const names = Array.from({ length: size }, (_, i) => `n${i + 1}`);
     names.forEach((name, i) => cluster.peerUrls.set(name, `${scheme}://127.0.0.1:${ports[i]}`));
     names.forEach((name, i) => cluster.configure(name, ports[i]!, ports[size + i]!, true, driver));
@@ -36,7 +38,7 @@ export class MemberCluster {
 
   /** Configures one more member that will join the running cluster. Returns its peer URL. */
   async extend(name: string, driver: Partial<DriverOptions> = {}): Promise<string> {
-    const [peerPort, clientPort] = await reservedPorts(2);
+    const [peerPort, clientPort] = await this.ports.take(2);
     const peerUrl = `${this.scheme}://127.0.0.1:${peerPort}`;
     this.peerUrls.set(name, peerUrl);
     this.configure(name, peerPort!, clientPort!, false, driver);
@@ -85,6 +87,12 @@ export class MemberCluster {
 
   async stopAll(): Promise<void> {
     await this.stop(...this.running.keys());
+  }
+
+  /** Stops the members for good, and frees their ports. */
+  async close(): Promise<void> {
+    await this.stopAll();
+    this.ports[Symbol.dispose]();
   }
 
   private configure(

@@ -112,7 +112,7 @@ export class EtcdPair {
 
   async close(): Promise<void> {
     for (const client of this.clients) client.close();
-    await this.members.stopAll();
+    await this.members.close();
     await this.etcd.close();
     rmSync(this.directory, { recursive: true });
   }
