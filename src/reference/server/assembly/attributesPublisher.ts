@@ -11,6 +11,11 @@ export interface MemberAttributes {
 }
 
 const RETRY_MS = 200;
+/**
+ * A forwarded proposal is lost without a response if the link to the leader is down, as it can be
+ * just after a snapshot. The command is idempotent, so it need not wait for the request's timeout.
+ */
+const RESEND_MS = 500;
 
 export class AttributesPublisher {
   private timer: Timer | undefined;
@@ -27,10 +32,14 @@ export class AttributesPublisher {
   publishIfNeeded(): void {
     if (this.stopped || this.isProposing || this.isPublished) return;
     this.timer?.cancel();
-    this.timer = undefined;
+    this.timer = this.runtime.after(RESEND_MS, () => {
+      this.isProposing = false;
+      this.publishIfNeeded();
+    });
     this.isProposing = true;
     this.driver.propose({ kind: 'memberAttributes', ...this.attributes }, () => {
       this.isProposing = false;
+      this.timer?.cancel();
       if (!this.stopped) this.timer = this.runtime.after(RETRY_MS, () => this.publishIfNeeded());
     });
   }
