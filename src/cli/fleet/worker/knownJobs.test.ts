@@ -1,4 +1,4 @@
-/** A known.yaml accepts a job of the fleet exactly if it would accept the job's run. */
+/** The fleet applies the bounds of known.yaml as a run does, and lets no guess excuse a failure. */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

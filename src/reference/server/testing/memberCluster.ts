@@ -89,7 +89,7 @@ export class MemberCluster {
     await this.stop(...this.running.keys());
   }
 
-  /** Stops the members for good, and frees their ports. */
+  /** Stops the members permanently, and frees their ports. */
   async close(): Promise<void> {
     await this.stopAll();
     this.ports[Symbol.dispose]();
