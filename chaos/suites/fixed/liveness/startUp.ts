@@ -13,6 +13,7 @@ import { cpuTimeMs } from '../../../stage/gauges/cpuTime';
 import { nthKey } from '../filling';
 import { WORK_LIMIT_MS } from '../responsiveWait';
 import type { Situation } from '../../harness/situation';
+import { hasExitedOrOverrun, untilWithinBudget } from './cpuBudget';
 
 const SHORT_ROUNDS = 25;
 const GROWTH = 8;
@@ -44,21 +45,16 @@ async function extendHistory(stage: Stage, from: number, to: number): Promise<vo
 async function startUpMs(stage: Stage, rounds: number, limitMs = Infinity): Promise<number> {
   const { client, cluster, names } = stage;
   await stage.restart(names.slice(0, 1), 'kill');
-  const cpuMs = (): number | undefined => cpuTimeMs(cluster.members()[0]!.pid);
-  const hasExitedOrOverrun = (): boolean => {
-    const usedMs = cpuMs();
-    return usedMs === undefined || usedMs > limitMs;
-  };
+  const budget = { usedMs: () => cpuTimeMs(cluster.members()[0]!.pid), limitMs };
   const request = { key: 'kept/', end: 'kept0', countOnly: true };
-  const isOver = async (): Promise<boolean> =>
-    hasResponse(await client.range(request, { timeoutMs: READ_TIMEOUT_MS })) ||
-    hasExitedOrOverrun();
-  await stage.until(`${names[0]} to respond`, isOver, WORK_LIMIT_MS);
-  if (!hasExitedOrOverrun()) {
+  const responds = async (): Promise<boolean> =>
+    hasResponse(await client.range(request, { timeoutMs: READ_TIMEOUT_MS }));
+  await untilWithinBudget(stage, `${names[0]} to respond`, responds, budget);
+  if (!hasExitedOrOverrun(budget)) {
     const { value } = await stage.retried(() => client.range(request), WORK_LIMIT_MS);
     if (value.count !== rounds * KEYS_PER_ROUND) throw new Undecided('the member has lost keys');
   }
-  const usedMs = cpuMs();
+  const usedMs = budget.usedMs();
   if (usedMs === undefined) throw new Undecided('the member has exited');
   stage.note(`the member has used ${Math.round(usedMs)} ms of CPU time since its start`);
   return usedMs;
