@@ -1,12 +1,13 @@
 /** A single etcd member on loopback that can restart with other flags, and its resource use. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { storeClient } from '../../chaos';
+import { cpuTimeMs } from '../../chaos/stage/gauges/cpuTime';
 import { reservedPorts } from '../../chaos/testing/reservedPorts';
 import { programEnvironment } from '../../chaos/cluster/targets/processes/programEnvironment';
 import { numberIn, scrapeOf } from '../../src/etcd/advice';
@@ -89,10 +90,9 @@ export class Member implements AsyncDisposable {
   }
 
   private cpuMs(): number {
-    const tasks = `/proc/${this.child!.pid}/task`;
-    const nanosecondsOf = (task: string): number =>
-      Number.parseInt(readFileSync(join(tasks, task, 'schedstat'), 'utf8'), 10);
-    return readdirSync(tasks).reduce((sum, task) => sum + nanosecondsOf(task), 0) / 1e6;
+    const cpuMs = cpuTimeMs(this.child!.pid);
+    if (cpuMs === undefined) throw new Error('the CPU time of etcd cannot be read');
+    return cpuMs;
   }
 
   private async stop(): Promise<void> {

@@ -4,13 +4,14 @@
  * not depend on the speed of the machine.
  */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { reservedPorts } from '../../../../chaos/testing/reservedPorts';
 import { programEnvironment } from '../../../../chaos/cluster/targets/processes/programEnvironment';
+import { statOf, tryListDirectory } from '../../../base/runtime/systemFiles';
 
 /** Maximum time for a signal to take effect. */
 const SIGNAL_LIMIT_MS = 10_000;
@@ -42,12 +43,10 @@ function untilReady(child: ChildProcess, line: RegExp): Promise<void> {
 
 /** Whether all threads of a process are stopped; true if /proc is not available. */
 function isStopped(pid: number): boolean {
-  const tasks = `/proc/${pid}/task`;
-  if (!existsSync(tasks)) return true;
-  return readdirSync(tasks).every((task) => {
-    const stat = readFileSync(join(tasks, task, 'stat'), 'utf8');
-    // The state is the first field after the command, which may itself contain parentheses.
-    return /^[Tt]/.test(stat.slice(stat.lastIndexOf(')') + 2));
+  return tryListDirectory(`/proc/${pid}/task`).every((thread) => {
+    // A thread that has ended since it was listed has no state.
+    const [state] = statOf(pid, thread);
+    return state === undefined || /^[Tt]/.test(state);
   });
 }
 
