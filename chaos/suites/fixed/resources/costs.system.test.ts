@@ -18,6 +18,6 @@ it('one-key-of-many detects a member that scans all keys to read a single one', 
   // A read of a cold member can cost as much as a scan of 1,500 keys, and the limit is five reads.
   const situation = costSituation({ ...keyGrowth, few: 10, many: 30_000, batchSize: 1 });
   const result = await runWithDefect(defect, situation);
-  // Unlike `toMatchObject`, this matcher prints the reason of a run that was undecided.
+  // Unlike `toMatchObject`, this matcher prints the reason of an inconclusive run.
   expect(result).toEqual(expect.objectContaining({ verdict: 'fail', actual }));
 }, 300_000);
