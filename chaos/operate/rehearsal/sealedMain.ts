@@ -2,9 +2,8 @@
  * Child process that rehearses an upgrade in an isolated network. It receives its task over IPC,
  * reports each step back, and stops when the channel closes, however the parent exited.
  */
-import { rmSync } from 'node:fs';
-
 import { counted } from '../../../src/base/helpers/words';
+import { removeDirectory } from '../../../src/base/runtime/removeDirectory';
 import { TargetError } from '../../cluster/targets/target';
 import { versionsOfUnits } from '../../cluster/targets/runningVersions';
 import { CopiedMembers } from './copiedMembers';
@@ -61,7 +60,7 @@ async function main(work: SealedWork): Promise<void> {
     await send({ end: error instanceof TargetError ? { refusal: message } : { defect: stack } });
   }
   // If the parent was killed, remove the data copies here: they hold all of the store's secrets.
-  if (stopController.signal.aborted) rmSync(work.directory, { recursive: true, force: true });
+  if (stopController.signal.aborted) removeDirectory(work.directory);
   process.exit();
 }
 

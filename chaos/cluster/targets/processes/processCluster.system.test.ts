@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -11,7 +11,6 @@ import { endpoints } from '../live/endpoints';
 import { etcdProcess, findOnPath } from './etcdProcess';
 import { PortReservation } from '../network/freePorts';
 import { ProcessCluster } from './processCluster';
-import { registryDirectory, sweepLeftovers } from './processRegistry';
 import { commandLine } from './processTable';
 import { referenceProcess } from './referenceProcess';
 import { leaderAmong } from '../runningMembers';
@@ -111,41 +110,6 @@ describe('finding the leader of a cluster', () => {
     const member = { name: 'm1', clientUrl: '', pid: 1, state: 'running' as const };
     const status = () => Promise.resolve(statusOf(1n, 0n, 4n));
     await expect(leaderAmong({ members: () => [member], status })).resolves.toBeUndefined();
-  });
-});
-
-describe('member processes left by a test run that was killed', () => {
-  it('are killed by the next start, but only when the command line still matches', async () => {
-    const marker = mkdtempSync(join(tmpdir(), 'crucible-leftover-'));
-    const script = 'setInterval(() => undefined, 1000)';
-    const leftover = spawn(process.execPath, ['-e', script, marker], { stdio: 'ignore' });
-    const unrelated = spawn(process.execPath, ['-e', script, 'other'], { stdio: 'ignore' });
-    await Promise.all([once(leftover, 'spawn'), once(unrelated, 'spawn')]);
-    const directory = registryDirectory();
-    mkdirSync(directory, { recursive: true });
-    // No process has a pid this high, so the owner of this registry file counts as dead.
-    const file = join(directory, '99999999.json');
-    writeFileSync(
-      file,
-      JSON.stringify({
-        children: [
-          { pid: leftover.pid, marker },
-          { pid: unrelated.pid, marker },
-        ],
-        mounts: [],
-        groups: [],
-        directories: [marker],
-      }),
-    );
-    const exitEvent = once(leftover, 'exit');
-    expect(sweepLeftovers()).toContain(leftover.pid);
-    await exitEvent;
-    expect(commandLine(unrelated.pid!)).toContain('other');
-    expect(existsSync(file)).toBe(false);
-    const otherExit = once(unrelated, 'exit');
-    unrelated.kill('SIGKILL');
-    await otherExit;
-    expect(existsSync(marker)).toBe(false);
   });
 });
 

@@ -12,6 +12,7 @@ import { mkdirSync, readFileSync, rmSync, rmdirSync, statSync, writeFileSync } f
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 
+import { removeDirectory } from '../../../../src/base/runtime/removeDirectory';
 import { runProgramSync } from '../../../../src/base/runtime/runProgram';
 import { startReaper } from './reaper';
 import { familyOf, isProcessAlive, signalAll, signalFamily } from './processFamily';
@@ -147,12 +148,9 @@ function removeAll(resources: Resources): SweepResult {
     return isMounted(mount) && !tryRun('umount', [mount]) && !tryRun('umount', ['-l', mount]);
   });
   const remainingGroups = resources.groups.filter((group) => !removeGroup(group));
-  if (stillMounted.length === 0) {
-    for (const directory of resources.directories) {
-      rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
-    }
-  }
-  return { killed, isAllRemoved: stillMounted.length + remainingGroups.length === 0 };
+  if (stillMounted.length > 0) return { killed, isAllRemoved: false };
+  const remainingDirectories = resources.directories.filter((path) => !removeDirectory(path));
+  return { killed, isAllRemoved: remainingGroups.length + remainingDirectories.length === 0 };
 }
 
 function removeOwnResources(): void {

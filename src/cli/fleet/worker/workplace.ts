@@ -7,6 +7,7 @@ import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { UsageError } from '../../../base/runtime/command/usageError';
+import { removeDirectory } from '../../../base/runtime/removeDirectory';
 
 const MODE_FILE = 'mode';
 type Mode = 'shares' | 'alone';
@@ -60,7 +61,7 @@ function othersIn(parent: string): readonly { readonly pid: number; readonly mod
     if (!Number.isInteger(pid) || pid === process.pid) return [];
     try {
       if (isAlive(pid)) return [{ pid, mode: readFileSync(join(parent, name, MODE_FILE), 'utf8') }];
-      rmSync(join(parent, name), { recursive: true, force: true });
+      removeDirectory(join(parent, name));
     } catch {
       // The worker has just exited, or its directory belongs to another user.
     }
